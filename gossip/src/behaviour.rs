@@ -1,4 +1,7 @@
 //! Builds the libp2p swarm, with a reason for every setting that differs from the default.
+//!
+//! A *member* is a peer that has proven in the handshake that it belongs to a committee. All *other
+//! peers*, such as followers, may only send small requests.
 
 use std::{
     collections::HashMap,
@@ -36,17 +39,18 @@ use crate::traffic::Counted;
 type TopicFilter = gossipsub::MaxCountSubscriptionFilter<gossipsub::WhitelistSubscriptionFilter>;
 type Gossip = gossipsub::Behaviour<gossipsub::IdentityTransform, TopicFilter>;
 
-/// Streams that the peer has finished and we have not.
+/// The allowance for streams that the peer has already closed while our side is still open.
 const STREAMS_SPARE: usize = 4;
-/// Streams of such a peer: two for pings, its requests, and as many that are ending. Each may hold
-/// 256 KiB that nobody reads.
+/// The most streams that a non-member may open: two for pings, plus its requests and the streams
+/// that are still closing. Each stream can buffer 256 KiB of unread data.
 const OTHER_PEER_STREAMS_MAX: usize = 2 + 3 * OTHER_PEER_REQUESTS_MAX;
 const HEARTBEAT: Duration = Duration::from_secs(1);
 
 #[derive(NetworkBehaviour)]
 pub(crate) struct Behaviour {
-    /// First, because it denies connections. A `request_response` before it would keep those for
-    /// ever, and lose requests on them.
+    /// This field must come first, because it may deny a connection. A `request_response` behaviour
+    /// placed before it would already have registered that connection and would never forget it.
+    /// Requests routed to the connection would then be lost.
     pub(crate) talk: MembersOnly<Talk>,
     pub(crate) ping: ping::Behaviour,
     /// Requests between members and other peers.
@@ -61,8 +65,9 @@ pub(crate) struct Talk {
     pub(crate) messages: messages::Behaviour,
 }
 
-/// Runs connection tasks on the ambient runtime and reports a panic. libp2p itself would keep the
-/// connection as established for ever, since the task that should report its end is gone.
+/// An executor that runs connection tasks on the ambient runtime and reports their panics. Without
+/// it, libp2p would consider the connection established for ever, because the task that should
+/// report the close is gone.
 struct Watched(Arc<Notify>);
 
 impl Executor for Watched {
@@ -76,8 +81,8 @@ impl Executor for Watched {
     }
 }
 
-/// A swarm that listens nowhere yet. `panicked` is notified when a connection task dies; messages
-/// come from `shared` and go to `delivery`.
+/// Builds a swarm that does not listen yet. `panicked` is notified when a connection task panics.
+/// Outgoing messages are taken from `shared`, and incoming ones are passed to `delivery`.
 pub(crate) fn build(
     config: &SwarmConfig,
     panicked: Arc<Notify>,
@@ -86,20 +91,21 @@ pub(crate) fn build(
 ) -> Result<Swarm<Behaviour>, SpawnError> {
     let streams = streams_max(config);
     let settings = swarm::Config::with_executor(Watched(panicked))
-        // Default 10 s: peers of a quiet network would disconnect and dial again without end.
+        // With the default of 10 s, the peers of a quiet network would keep disconnecting and
+        // redialling.
         .with_idle_connection_timeout(Duration::from_secs(24 * 3_600))
-        // Default 128, each with its own buffers. Honest peers name their protocol at once and need
-        // few.
+        // The default is 128 streams, each with its own buffers. Honest peers name their protocol
+        // at once, so they need only a few.
         .with_max_negotiating_inbound_streams(32)
-        // A stream that offers one protocol names it with its first bytes and does not wait for the
-        // answer: one round trip less per question.
+        // A stream that offers a single protocol names it in its first bytes without waiting for
+        // confirmation, which saves one round trip per request.
         .with_substream_upgrade_protocol_override(Version::V1Lazy);
     let peer = config.keypair.public().to_peer_id();
     let transport = transport(config, streams, shared)?;
     Ok(Swarm::new(transport, behaviour(config, streams, shared, delivery)?, peer, settings))
 }
 
-/// TCP, Noise, the handshake, Yamux.
+/// Builds the transport stack: TCP, Noise, our handshake, and then Yamux.
 pub(crate) fn transport(
     config: &SwarmConfig,
     streams: usize,
@@ -108,8 +114,8 @@ pub(crate) fn transport(
     let noise = noise::Config::new(&config.keypair)
         .map_err(|e| SpawnError::Config { reason: format!("noise: {e}") })?;
     let mut mux = yamux::Config::default();
-    // Default 512: a peer may fill a window of 256 KiB on each of its streams before we read a byte
-    // of it.
+    // The default of 512 streams is too many, because a peer can fill a 256 KiB window on each
+    // stream before we read a byte.
     mux.set_max_num_streams(streams.saturating_mul(2).saturating_add(16));
     let mut mux_other = yamux::Config::default();
     mux_other.set_max_num_streams(OTHER_PEER_STREAMS_MAX);
@@ -120,8 +126,8 @@ pub(crate) fn transport(
         mux,
         mux_other,
     });
-    // Nagle's algorithm would hold a vote back for the acknowledgement of the one before it, up to
-    // 40 ms.
+    // Disable Nagle's algorithm, which would delay a vote by up to 40 ms until the previous one is
+    // acknowledged.
     let shared = Arc::clone(shared);
     Ok(tcp::tokio::Transport::new(tcp::Config::new().nodelay(true))
         .map(move |socket, _| Counted { socket, shared })
@@ -132,7 +138,7 @@ pub(crate) fn transport(
         .boxed())
 }
 
-/// Streams of questions per connection, both directions together.
+/// Returns the most request streams per connection, counting both directions.
 fn streams_max(config: &SwarmConfig) -> usize {
     let ours = config.limits.requests_per_peer_max;
     ours.saturating_mul(2).saturating_add(STREAMS_SPARE)
@@ -162,7 +168,8 @@ fn behaviour(
         request_response::ProtocolSupport::Full
     };
     let other_exchange = request_response::Behaviour::with_codec(
-        // These requests are too small to use the members' reading budget.
+        // Requests of non-members are so small that they never draw on `reading`, the shared memory
+        // limit for large bodies.
         Codec::new(reading.clone(), OTHER_REQUEST_BYTES_MAX),
         [(name("visit")?, support)],
         request_response::Config::default()
@@ -170,11 +177,12 @@ fn behaviour(
             .with_max_concurrent_streams(OTHER_PEER_REQUESTS_MAX),
     );
     let ping = ping::Config::new()
-        // Two lost pings end a connection. Until then a link that has healed waits for TCP's next
-        // attempt, which can take half a minute.
+        // Ping often, because it takes two lost pings to close a connection and redial. Until then,
+        // even a link that has recovered stays silent until TCP's next retransmission, which can
+        // take half a minute.
         .with_interval(Duration::from_secs(5))
-        // Longer than a machine busy proving leaves a task waiting: a false alarm costs a
-        // connection.
+        // The timeout is longer than the scheduling delay on a machine that is busy proving,
+        // because a false alarm closes the connection.
         .with_timeout(Duration::from_secs(20));
     let messages = messages::Behaviour::new(Parts {
         protocol: name("messages")?,
@@ -201,43 +209,46 @@ fn gossip(config: &SwarmConfig) -> Result<Gossip, SpawnError> {
     let refused = |reason: String| SpawnError::Config { reason: format!("gossip: {reason}") };
     let settings = gossipsub::ConfigBuilder::default()
         .protocol_id_prefix(format!("{}/gossip", config.network.prefix()))
-        // Default 5 s: no mesh, and so no forwarding, in the first five seconds of a development
-        // network that should be up by then.
+        // With the default of 5 s there would be no mesh, and so no forwarding, for the first five
+        // seconds. A development network should be up sooner than that.
         .heartbeat_initial_delay(if config.loopback {
             Duration::from_millis(150)
         } else {
             HEARTBEAT
         })
         .heartbeat_interval(HEARTBEAT)
-        // A message can be accepted as long as it is in the history: 15 s for the application to
-        // judge it, default 5.
+        // Gossipsub keeps a message for this many heartbeats, and the application can accept it
+        // only during that time. So this gives the application 15 s to validate it. The default is
+        // 5 s.
         .history_length(15)
         .history_gossip(3)
-        // Payloads authenticate themselves; a signature of the publisher would cost a check per hop
-        // and say nothing.
+        // Payloads carry their own signatures, so a publisher's signature would cost a verification
+        // per hop and prove nothing more.
         .validation_mode(gossipsub::ValidationMode::Anonymous)
-        // Off by default: bytes would be passed on before anyone has judged them.
+        // By default, gossipsub would forward messages before the application has validated them.
         .validate_messages()
-        // Default is source and sequence number, so the same header from two replicas would travel
-        // twice. The topic is part of it, since equal bytes on two topics are two messages.
+        // The default id is the source and sequence number, so the same header published by two
+        // replicas would travel twice. Our id hashes the body and the topic, because equal bytes on
+        // two topics are different messages.
         .message_id_fn(message_id)
         .max_transmit_size(64 << 10)
-        // Default 6 (5 to 12), meant for thousands of peers. Among 27 peers, four deliver every
-        // message for 40 % less CPU; lazy gossip fetches what the mesh misses. Publishing to all
-        // neighbours (flood, the default) stays on: with it off, 27 swarms right after their start
-        // missed messages.
+        // The default mesh size of 6 (5 to 12) is meant for thousands of peers. Among 27 peers, a
+        // mesh of four delivers every message for 40 % less CPU, and lazy gossip fetches what the
+        // mesh misses. Flood publishing stays on, as by default: without it, 27 freshly started
+        // swarms missed messages.
         .mesh_n(4)
         .mesh_n_low(3)
         .mesh_n_high(8)
         .mesh_outbound_min(1)
-        // Default 5,000 per connection: with 64 KiB messages a stopped peer could hold 320 MB.
+        // The default is 5,000 messages per connection. At 64 KiB each, a stalled peer could tie up
+        // 320 MB.
         .connection_handler_queue_len(256)
         .build()
         .map_err(|e| refused(e.to_string()))?;
     let topics: Vec<gossipsub::IdentTopic> =
         config.topics.iter().map(gossipsub::IdentTopic::new).collect();
-    // Subscriptions to topics that are not ours are not even noted, so peers cannot fill our tables
-    // with them.
+    // Ignore subscriptions to topics other than ours, so that peers cannot fill our tables with
+    // them.
     let filter = gossipsub::MaxCountSubscriptionFilter {
         filter: gossipsub::WhitelistSubscriptionFilter(topics.iter().map(|t| t.hash()).collect()),
         max_subscribed_topics: TOPICS_MAX,
@@ -258,12 +269,13 @@ fn gossip(config: &SwarmConfig) -> Result<Gossip, SpawnError> {
     Ok(gossip)
 }
 
-/// Scoring for few messages from known peers: only what an honest peer never does costs.
+/// Returns peer scoring parameters for low traffic among known peers. They penalize only behaviour
+/// that an honest peer never shows.
 fn scores(topics: &[gossipsub::IdentTopic]) -> gossipsub::PeerScoreParams {
     let topic = gossipsub::TopicScoreParams {
         topic_weight: 1.0,
-        // Up to 3 points after five minutes, 20 for bringing news first: never enough to outweigh
-        // two invalid messages.
+        // A peer earns up to 3 points for five minutes in the mesh and up to 20 for delivering
+        // messages first. That never outweighs two invalid messages.
         time_in_mesh_weight: 0.01,
         time_in_mesh_quantum: Duration::from_secs(1),
         time_in_mesh_cap: 300.0,
@@ -274,8 +286,8 @@ fn scores(topics: &[gossipsub::IdentTopic]) -> gossipsub::PeerScoreParams {
         // they would punish every honest peer.
         mesh_message_deliveries_weight: 0.0,
         mesh_failure_penalty_weight: 0.0,
-        // Grows with the square: the second rejected message within a minute makes the peer unheard
-        // for a while.
+        // The penalty is quadratic, so a peer that sends two rejected messages within a minute is
+        // ignored for a while.
         invalid_message_deliveries_weight: -30.0,
         invalid_message_deliveries_decay: 0.97,
         ..gossipsub::TopicScoreParams::default()
@@ -283,11 +295,12 @@ fn scores(topics: &[gossipsub::IdentTopic]) -> gossipsub::PeerScoreParams {
     gossipsub::PeerScoreParams {
         topics: topics.iter().map(|name| (name.hash(), topic.clone())).collect::<HashMap<_, _>>(),
         topic_score_cap: 50.0,
-        // Default −5 · surplus² for more than 10 peers on one address: meant against one attacker
-        // with many names, which the handshake keeps out. With 15 replicas on one machine all would
-        // be below the graylist threshold.
+        // By default, more than 10 peers on one address are penalized by −5 · surplus². That
+        // defends against Sybil attacks, which our handshake already prevents, and it would
+        // graylist all of 15 replicas that share a machine.
         ip_colocation_factor_weight: 0.0,
-        // Broken promises happen to honest peers on a busy machine; only a habit counts.
+        // An honest peer on a busy machine sometimes fails to deliver a message that it announced,
+        // so penalize only repeated failures.
         behaviour_penalty_threshold: 6.0,
         ..gossipsub::PeerScoreParams::default()
     }
@@ -296,16 +309,16 @@ fn scores(topics: &[gossipsub::IdentTopic]) -> gossipsub::PeerScoreParams {
 fn message_id(message: &gossipsub::Message) -> gossipsub::MessageId {
     let mut hasher = blake3::Hasher::new_derive_key("smt-node 2026 gossip message id v1");
     let topic = message.topic.as_str().as_bytes();
-    // Length first, or the end of a topic could pass for the beginning of a body.
+    // Hash the topic's length first, so that the boundary between topic and body is unambiguous.
     hasher.update(&u64::try_from(topic.len()).unwrap_or(u64::MAX).to_le_bytes());
     hasher.update(topic);
     hasher.update(&message.data);
     gossipsub::MessageId::from(hasher.finalize().as_bytes().to_vec())
 }
 
-/// Refuses a port that is in use. libp2p sets SO_REUSEPORT, so two nodes with one configuration
-/// would share the port, and each would get half of the connections. A plain socket shows the
-/// conflict.
+/// Fails if the port is in use. libp2p sets SO_REUSEPORT, so two nodes with the same configuration
+/// would silently share the port and get half of the connections each. Binding a plain socket
+/// detects the conflict.
 pub(crate) fn check_port_free(addr: &Multiaddr) -> Result<(), SpawnError> {
     let mut parts = addr.iter();
     let ip = match parts.next() {
@@ -322,7 +335,7 @@ pub(crate) fn check_port_free(addr: &Multiaddr) -> Result<(), SpawnError> {
     }
 }
 
-/// The typed error for a failed listen.
+/// Converts the I/O error of a failed listen into a `SpawnError`.
 pub(crate) fn listen_error(addr: &Multiaddr, source: std::io::Error) -> SpawnError {
     let addr = addr.clone();
     if source.kind() == std::io::ErrorKind::AddrInUse {

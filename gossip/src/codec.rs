@@ -1,12 +1,12 @@
-//! Bytes on a request-response stream: questions and their answers.
+//! The wire format of a request-response stream.
 //!
 //! ```text
-//! question = answer = length: u32 LE · body
+//! request = response = length: u32 LE · body
 //! ```
 //!
-//! Buffers grow with the bytes that arrive, not with the announced length: a peer has to send a
-//! megabyte to make us hold one. Bodies above [`FREE_BYTES`] use one budget for all peers, which
-//! one-way messages use too.
+//! Buffers grow with the bytes that arrive, not with the announced length, so a peer has to send a
+//! megabyte to make us hold one. Bodies above [`FREE_BYTES`] count against the *reading budget*, a
+//! memory limit that is shared by all peers and also covers one-way messages.
 
 use std::{io, sync::Arc};
 
@@ -19,20 +19,21 @@ use crate::config::{OTHER_REQUEST_BYTES_MAX, RESPONSE_BYTES_MAX};
 
 /// Bodies up to this size need no budget.
 const FREE_BYTES: usize = OTHER_REQUEST_BYTES_MAX;
-/// Growth of a buffer while its body arrives.
+/// The number of bytes by which a buffer grows while its body arrives.
 pub(crate) const CHUNK_BYTES: usize = 64 << 10;
 
-/// A question, read or to be written. libp2p wants one type for both directions.
+/// An outgoing (`Out`) or incoming (`In`) request. libp2p requires one type for both directions.
 #[derive(Debug)]
 pub(crate) enum Request {
     Out(Bytes),
-    Question(Bytes, Budget),
+    In(Bytes, Budget),
 }
 
-/// Share of the reading budget, given back when dropped.
+/// A reserved share of the reading budget, which is released when dropped.
 pub(crate) type Budget = Option<OwnedSemaphorePermit>;
 
-/// Bytes of large bodies being read at one time; clones share them.
+/// The reading budget, which limits the total bytes of large bodies being read at once. Clones
+/// share the budget.
 #[derive(Debug, Clone)]
 pub(crate) struct Reading(Arc<Semaphore>);
 
@@ -41,8 +42,11 @@ impl Reading {
         Self(Arc::new(Semaphore::new(bytes_max.min(Semaphore::MAX_PERMITS))))
     }
 
+    /// Reserves `length` bytes of the budget, unless the body is small enough to need none.
+    ///
     /// # Errors
-    /// `OutOfMemory` if other bodies use it all. The sender tries again, so waiting would not help.
+    /// `OutOfMemory` if other bodies have used up the budget. The sender retries, so waiting would
+    /// not help.
     pub(crate) fn budget(&self, length: usize) -> io::Result<Budget> {
         if length <= FREE_BYTES {
             return Ok(None);
@@ -63,7 +67,7 @@ pub(crate) struct Codec {
 }
 
 impl Codec {
-    /// `request_bytes_max`: of a question's body.
+    /// Creates a codec that refuses request bodies larger than `request_bytes_max`.
     pub(crate) fn new(reading: Reading, request_bytes_max: usize) -> Self {
         Self { reading, request_bytes_max }
     }
@@ -82,7 +86,7 @@ impl request_response::Codec for Codec {
         io.read_exact(&mut length).await?;
         let length = checked_length(length, self.request_bytes_max)?;
         let budget = self.reading.budget(length)?;
-        Ok(Request::Question(read_body(io, length).await?, budget))
+        Ok(Request::In(read_body(io, length).await?, budget))
     }
 
     async fn read_response<T>(&mut self, _: &StreamProtocol, io: &mut T) -> io::Result<Bytes>
@@ -91,7 +95,7 @@ impl request_response::Codec for Codec {
     {
         let mut length = [0; 4];
         io.read_exact(&mut length).await?;
-        // No budget: we asked for it, and what we ask is bounded.
+        // Responses need no budget, because the number of our own pending requests is bounded.
         read_body(io, checked_length(length, RESPONSE_BYTES_MAX)?).await
     }
 
@@ -125,7 +129,8 @@ impl request_response::Codec for Codec {
     }
 }
 
-/// Head and body in one write where the body is small: each write is a packet of its own.
+/// Writes `head` and `body`. A small body is joined with the head, because each write becomes a
+/// separate packet.
 async fn write_all<T: AsyncWrite + Unpin>(io: &mut T, head: &[u8], body: &[u8]) -> io::Result<()> {
     if body.len() <= CHUNK_BYTES {
         io.write_all(&[head, body].concat()).await?;
@@ -191,7 +196,7 @@ mod tests {
                 Codec::new(Reading::new(0), REQUEST_BYTES_MAX).write_request(&NAME, &mut wire, out),
             )
             .unwrap();
-            let Request::Question(read, None) = read(wire.get_ref()).unwrap() else {
+            let Request::In(read, None) = read(wire.get_ref()).unwrap() else {
                 panic!("kind changed")
             };
             assert_eq!(read, question);

@@ -6,21 +6,22 @@ use libp2p::{Multiaddr, PeerId, identity::Keypair, multiaddr::Protocol};
 
 use crate::handshake::{Admission, NetworkTag};
 
-/// Most bytes of a request's body.
+/// The largest request body, in bytes.
 pub const REQUEST_BYTES_MAX: usize = 4 << 20;
-/// Most bytes of a response's body.
+/// The largest response body, in bytes.
 pub const RESPONSE_BYTES_MAX: usize = 8 << 20;
-/// Most bytes of a request from a peer that is no committee member. A follower forwards arguments
-/// of 64 KiB in hexadecimal.
+/// The largest request from a peer that is not a committee member, in bytes. It leaves room for a
+/// follower to forward 64 KiB of arguments in hexadecimal.
 pub const OTHER_REQUEST_BYTES_MAX: usize = 132 << 10;
-/// Most requests under way on the connection of a peer that is no committee member.
+/// The most concurrent requests on the connection of a peer that is not a committee member.
 pub const OTHER_PEER_REQUESTS_MAX: usize = 6;
-/// Most bytes of a one-way message.
+/// The largest one-way message, in bytes.
 pub const MESSAGE_BYTES_MAX: usize = 4 << 20;
-/// Most bytes of a gossiped body: libp2p's 64 KiB less room for the topic and the envelope.
+/// The largest gossip body, in bytes. This is libp2p's limit of 64 KiB minus room for the topic and
+/// the envelope.
 pub const GOSSIP_BODY_BYTES_MAX: usize = 63 << 10;
-/// Most topics of a swarm. Gossipsub ≥ 0.50 ignores subscriptions beyond 100 topics of a peer
-/// without a word, so more is refused at the start.
+/// The most topics that a swarm may have. Gossipsub ≥ 0.50 silently ignores a peer's subscriptions
+/// beyond 100 topics, so a swarm with more refuses to start.
 pub const TOPICS_MAX: usize = 100;
 
 /// How a swarm is set up.
@@ -32,21 +33,24 @@ pub struct SwarmConfig {
     pub listen: Multiaddr,
     /// Our network; peers of another one are disconnected.
     pub network: NetworkTag,
-    /// Proves our role and checks that of peers.
+    /// The hook that proves our role and verifies the roles of peers.
     pub admission: Arc<dyn Admission>,
-    /// We are no committee member: we can only send requests ([`crate::SwarmHandle::request`]).
+    /// Whether this node is outside every committee, and so can only send requests
+    /// ([`crate::SwarmHandle::request`]).
     pub ask_only: bool,
-    /// All peers may sit on the loopback address (development networks): quick first heartbeat.
+    /// Whether all peers may be on the loopback address, as in a development network. If so, the
+    /// first gossip heartbeat comes sooner.
     pub loopback: bool,
-    /// Gossip topics to subscribe to, at most [`TOPICS_MAX`]. Topics outside this list are neither
-    /// heard nor published.
+    /// The gossip topics to subscribe to, at most [`TOPICS_MAX`]. The swarm neither receives nor
+    /// publishes on other topics.
     pub topics: Vec<String>,
-    /// Bounds.
+    /// The limits on memory and waiting times.
     pub limits: Limits,
 }
 
 impl SwarmConfig {
-    /// A swarm for one machine: loopback, port chosen by the system, default limits.
+    /// Returns a configuration for a single machine, with the loopback address, a port chosen by
+    /// the system and default limits.
     ///
     /// `topics`: see [`Self::topics`].
     #[must_use]
@@ -70,7 +74,7 @@ impl SwarmConfig {
 }
 
 impl fmt::Debug for SwarmConfig {
-    /// Leaves the key out.
+    /// Formats the configuration without the secret key.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("SwarmConfig")
             .field("peer", &self.keypair.public().to_peer_id())
@@ -83,47 +87,52 @@ impl fmt::Debug for SwarmConfig {
     }
 }
 
-/// Bounds of a swarm's memory and patience.
+/// The limits on a swarm's memory use and waiting times.
 #[derive(Debug, Clone)]
 pub struct Limits {
-    /// One-way messages waiting per peer; the oldest is dropped beyond.
+    /// The most one-way messages queued per peer. When the queue is full, the oldest is dropped.
     pub outbox_count_max: usize,
-    /// Bytes of one-way messages waiting per peer; the oldest is dropped beyond. A message larger
-    /// than this is refused.
+    /// The most bytes of one-way messages queued per peer. When the queue is full, the oldest
+    /// message is dropped. A single message larger than this is refused.
     pub outbox_bytes_max: usize,
-    /// A one-way message that has waited longer for a slow link or a slow peer is dropped.
+    /// The longest that a one-way message waits for a slow link or a slow peer before it is
+    /// dropped.
     pub message_age_max: Duration,
-    /// A new stream starts without the messages that have waited longer, and a receiver drops a
-    /// stream that has stalled for longer. The application retransmits what it still needs, so a
-    /// backlog is mostly repetitions, which the peer would verify before anything new.
+    /// The age at which queued messages are dropped when a new stream opens. A receiver also drops
+    /// a stream that has stalled for this long.
+    ///
+    /// The application retransmits what it still needs, so an old backlog is mostly duplicates,
+    /// which the peer would have to verify before anything new.
     pub backlog_age_max: Duration,
-    /// Time for a request, its answer included, after which libp2p gives the stream up. Each 64 KiB
-    /// of a one-way message may take as long.
+    /// The time limit for a request and its response, after which libp2p abandons the stream. The
+    /// same limit applies to each 64 KiB of a one-way message.
     pub stream_timeout: Duration,
-    /// Our requests under way per peer.
+    /// The most requests that we may have in flight to one peer.
     pub requests_per_peer_max: usize,
-    /// Events waiting for the application.
+    /// The most events queued for the application.
     pub inbox_count_max: usize,
-    /// Bytes of bodies waiting for the application; one body is always allowed, however large.
+    /// The most body bytes queued for the application. A single body is always allowed, however
+    /// large.
     pub inbox_bytes_max: usize,
-    /// Bytes of bodies above 132 KiB being read at one time, over all peers.
+    /// The most bytes of large bodies (above 132 KiB) being read at once, across all peers.
     pub reading_bytes_max: usize,
-    /// Inbound connections of peers that are no committee members. Beyond, the oldest of the
-    /// address with most of them is closed.
+    /// The most inbound connections from peers that are not committee members. Above the limit, the
+    /// swarm closes the oldest connection of the address that has the most.
     pub other_peers_max: u32,
-    /// Requests of such peers under way, over all of them; further ones are refused. Each
-    /// connection may have six, so this bounds only what closed connections leave behind.
+    /// The most concurrent requests from all non-members together. Further requests are refused.
+    /// Each connection is already limited to six requests. This limit matters because a request may
+    /// still be in progress after its connection has closed.
     pub other_requests_max: usize,
-    /// Inbound connections whose hello is not done; further ones are refused, except a few from
-    /// each address of the book. Each holds some 100 KiB of buffers for [`Self::handshake_timeout`]
-    /// at most.
+    /// The most inbound connections that have not finished the handshake. Further ones are refused,
+    /// except for a few from each address in the address book. Each holds about 100 KiB of buffers
+    /// for at most [`Self::handshake_timeout`].
     pub pending_max: usize,
-    /// Of these, from one address (IPv6: one network of 48 bits).
+    /// The most unfinished inbound handshakes from one IPv4 address or one IPv6 /48 network.
     pub pending_per_address_max: usize,
-    /// Time for a new connection to finish its hello.
+    /// The time limit for a new connection to finish its handshake.
     pub handshake_timeout: Duration,
-    /// First wait before dialling again; doubles up to [`Self::backoff_max`], each drawn between
-    /// half and the whole.
+    /// The initial wait before redialling. It doubles after each failure, up to
+    /// [`Self::backoff_max`], and the actual wait is a random 50 to 100 % of it.
     pub backoff_min: Duration,
     /// Longest wait before dialling again.
     pub backoff_max: Duration,
@@ -156,9 +165,9 @@ impl Default for Limits {
 /// An entry of the address book.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PeerAddr {
-    /// The peer that must answer there; any other is disconnected.
+    /// The peer that is expected at this address. Any other peer is disconnected.
     pub peer: PeerId,
-    /// Where, without the `/p2p/…` part.
+    /// The address, without the `/p2p/…` part.
     pub addr: Multiaddr,
 }
 
@@ -183,7 +192,7 @@ impl FromStr for PeerAddr {
     }
 }
 
-/// Why a text is no entry of an address book.
+/// Why a string is not a valid address book entry.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum PeerAddrError {
@@ -195,7 +204,7 @@ pub enum PeerAddrError {
         /// The parser's reason.
         source: libp2p::multiaddr::Error,
     },
-    /// It does not say who answers there.
+    /// The string lacks the address or the peer id.
     #[error("`{text}` must name an address and end in /p2p/<peer id>")]
     NoPeer {
         /// What was given.
@@ -224,10 +233,10 @@ pub enum SpawnError {
     /// A setting that libp2p refuses.
     #[error("swarm setting refused: {reason}")]
     Config {
-        /// Which, and why.
+        /// The setting and the reason for refusing it.
         reason: String,
     },
-    /// More topics than peers would notice.
+    /// There are more topics than peers would accept subscriptions for.
     #[error("{got} topics, peers take note of {max}")]
     TooManyTopics {
         /// Topics asked for.
@@ -237,7 +246,7 @@ pub enum SpawnError {
     },
 }
 
-/// Ed25519 identity from a 32-byte secret seed; the seed is wiped.
+/// Derives an Ed25519 identity from a 32-byte secret seed, and wipes the seed.
 ///
 /// # Errors
 /// [`SpawnError::Config`] if the key is refused.

@@ -1,4 +1,8 @@
-//! The task that owns libp2p: one loop that awaits only the next event.
+//! The task that owns the libp2p swarm. It is a single loop that awaits nothing but the next event.
+//!
+//! The driver dials the peers in the address book, redials them with backoff, and tracks our
+//! pending requests. *Other peers* are those that are not committee members. Their requests use a
+//! separate protocol.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -28,23 +32,24 @@ mod start;
 
 pub use start::spawn;
 
-/// Of two peers that know each other, the one with the larger id dials this much later. So usually
-/// there is one connection and not two; each takes some 70 KiB at both ends.
+/// When two peers know each other, the one with the larger id waits this long before dialling. That
+/// usually avoids a second connection, which would cost about 70 KiB at each end.
 const SECOND_DIALLER_DELAY: Duration = Duration::from_secs(1);
 enum Exit {
     Stopped,
     Panicked,
 }
 
-/// Each of the two exchanges numbers its own requests.
+/// Identifies one of our requests. The protocols for members and for other peers number their
+/// requests independently, so the id includes the protocol.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-struct QuestionId {
+struct PendingId {
     as_other: bool,
     request_id: OutboundRequestId,
 }
 
-/// A question of ours.
-struct Question {
+/// One of our requests that is waiting for its response.
+struct PendingRequest {
     peer: PeerId,
     answer: oneshot::Sender<Result<Bytes, RequestError>>,
 }
@@ -53,10 +58,11 @@ struct Question {
 #[derive(Default)]
 struct Link {
     connections: usize,
-    questions: usize,
-    /// Failures in a row: failed dials, and connections that never answered a ping.
+    requests_in_flight: usize,
+    /// The number of consecutive failures, counting failed dials and connections that never
+    /// answered a ping.
     failures: u32,
-    /// When to dial it.
+    /// When to dial the peer next.
     due: Option<Instant>,
 }
 
@@ -65,14 +71,15 @@ struct Driver {
     shared: Arc<Shared>,
     commands: mpsc::Receiver<Command>,
     answers: mpsc::UnboundedReceiver<Answer>,
-    /// For reply slots; weak, so that the task itself does not keep its own queue open.
+    /// The sender that is cloned into each reply slot, through which the application answers a
+    /// request. It is weak, so that this task does not keep its own `answers` queue open.
     reply_to: mpsc::WeakUnboundedSender<Answer>,
     inbox: Inbox,
     /// Permits for requests of other peers.
     other_requests: Arc<Semaphore>,
     links: HashMap<PeerId, Link>,
-    pending: HashMap<QuestionId, Question>,
-    /// The `due` of every link, ordered.
+    pending: HashMap<PendingId, PendingRequest>,
+    /// The next dial time of every link, earliest first.
     timers: BTreeSet<(Instant, PeerId)>,
     /// Random numbers drawn so far.
     draws: u64,
@@ -105,17 +112,18 @@ impl Driver {
         }
     }
 
-    /// The address book has changed, or a connection was closed.
+    /// Applies the address book changes, disconnections and failed handshakes that other tasks have
+    /// queued.
     fn on_wake(&mut self, swarm: &mut Swarm<Behaviour>) {
         let mut book = self.shared.book();
         let (added, removed) = (std::mem::take(&mut book.added), std::mem::take(&mut book.removed));
         let hung_up = std::mem::take(&mut book.hung_up);
         drop(book);
         for peer in added {
-            self.admit(peer);
+            self.on_peer_added(peer);
         }
         for peer in removed {
-            self.dismiss(swarm, peer);
+            self.on_peer_removed(swarm, peer);
         }
         for peer in hung_up {
             hang_up(swarm, peer);
@@ -125,14 +133,15 @@ impl Driver {
         }
     }
 
-    /// A peer is in the address book: it is dialled.
-    fn admit(&mut self, peer: PeerId) {
+    /// Schedules a dial for a peer that was added to the address book, unless it is already
+    /// connected.
+    fn on_peer_added(&mut self, peer: PeerId) {
         let link = self.links.entry(peer).or_default();
         if link.connections > 0 {
             return;
         }
-        // New addresses do not shorten the wait after a failure. Otherwise each new address record
-        // would cause a dial.
+        // After a failed dial, keep to the backoff even if the peer has new addresses. Otherwise
+        // every announcement of an address would cause a dial.
         match (link.failures, link.due) {
             (0, _) => self.schedule(peer, self.dial_delay(peer)),
             (_, Some(_)) => {}
@@ -143,11 +152,11 @@ impl Driver {
         }
     }
 
-    /// A peer has left the address book: its connections are closed, and its state is dropped with
-    /// the last of them.
-    fn dismiss(&mut self, swarm: &mut Swarm<Behaviour>, peer: PeerId) {
+    /// Disconnects a peer that was removed from the address book. Its state is dropped when its
+    /// last connection closes.
+    fn on_peer_removed(&mut self, swarm: &mut Swarm<Behaviour>, peer: PeerId) {
         if self.shared.book().peers.get(&peer).is_some_and(|entry| !entry.addrs.is_empty()) {
-            // Added again meanwhile.
+            // The peer has been added again in the meantime.
             return;
         }
         hang_up(swarm, peer);
@@ -156,18 +165,18 @@ impl Driver {
         }
     }
 
-    /// After a restart: the whole address book.
-    fn readmit(&mut self) {
+    /// Schedules a dial for every peer in the address book after the swarm has been rebuilt.
+    fn redial_address_book(&mut self) {
         let book = self.shared.book();
         let known = book.peers.iter().filter(|(_, peer)| !peer.addrs.is_empty());
         let known: Vec<PeerId> = known.map(|(&id, _)| id).collect();
         drop(book);
         for peer in known {
-            self.admit(peer);
+            self.on_peer_added(peer);
         }
     }
 
-    /// After a panic: no connection, no stream, no timer is left.
+    /// Forgets all connections, pending requests and timers after a panic.
     fn reset(&mut self) {
         self.pending.clear(); // drops the askers' channels, which tells them
         self.timers.clear();
@@ -176,7 +185,7 @@ impl Driver {
             .iter_mut()
             .filter_map(|(&peer, link)| {
                 link.due = None;
-                link.questions = 0;
+                link.requests_in_flight = 0;
                 (std::mem::take(&mut link.connections) > 0).then_some(peer)
             })
             .collect();
@@ -193,7 +202,8 @@ impl Driver {
             Command::Publish { topic, body } => {
                 let topic = libp2p::gossipsub::TopicHash::from_raw(topic);
                 match swarm.behaviour_mut().talk.inner.gossip.publish(topic, body) {
-                    // A duplicate is on its way already, ours or another's.
+                    // A duplicate means that we or another peer have already published this
+                    // message.
                     Ok(_) | Err(libp2p::gossipsub::PublishError::Duplicate) => {}
                     Err(error) => {
                         count(&self.shared.counters.gossip_unsent, 1);
@@ -216,13 +226,14 @@ impl Driver {
     ) {
         let link = self.links.get_mut(&peer).filter(|link| link.connections > 0);
         let refusal = match link {
-            // libp2p would dial without addresses and keep the request meanwhile.
+            // Refuse at once, because libp2p would hold on to the request while it dials without
+            // any address.
             None => RequestError::NotConnected,
-            Some(link) if link.questions >= self.config.limits.requests_per_peer_max => {
+            Some(link) if link.requests_in_flight >= self.config.limits.requests_per_peer_max => {
                 RequestError::Busy
             }
             Some(link) => {
-                link.questions = link.questions.saturating_add(1);
+                link.requests_in_flight = link.requests_in_flight.saturating_add(1);
                 let behaviour = swarm.behaviour_mut();
                 let ask = if as_other {
                     &mut behaviour.other_exchange
@@ -230,11 +241,12 @@ impl Driver {
                     &mut behaviour.talk.inner.exchange
                 };
                 let request_id = ask.send_request(&peer, Request::Out(body));
-                self.pending.insert(QuestionId { as_other, request_id }, Question { peer, answer });
+                self.pending
+                    .insert(PendingId { as_other, request_id }, PendingRequest { peer, answer });
                 return;
             }
         };
-        // The asker may have given up by now.
+        // The caller may have given up by now.
         drop(answer.send(Err(refusal)));
     }
 
@@ -289,11 +301,12 @@ impl Driver {
             return;
         }
         let options = DialOpts::peer_id(peer)
-            // Not `Disconnected`: another peer may be connected with this id, which does not count.
+            // `PeerCondition::Disconnected` would be wrong here, because a non-member connection
+            // with the same id must not prevent the dial.
             .condition(PeerCondition::NotDialing)
             .addresses(addrs)
-            // libp2p dials from the listening port by default. That helps against NATs, but a new
-            // connection can collide with the remains of the last one.
+            // By default libp2p dials from the listening port. That helps with NATs, but a new
+            // connection can collide with the remains of the previous one.
             .allocate_new_port()
             .build();
         if let Err(error) = swarm.dial(options) {
@@ -328,29 +341,31 @@ impl Driver {
         }
     }
 
-    /// Exponential in the failures, and random between half and the whole, so that peers do not all
-    /// come back at once.
+    /// Returns the wait before the next dial. It grows exponentially with the peer's failures, and
+    /// is randomly shortened by up to half so that peers do not all reconnect at once.
     fn backoff(&mut self, peer: PeerId) -> Duration {
         let limits = &self.config.limits;
         let failures = self.links.get(&peer).map_or(0, |link| link.failures);
         let doubled = 1u32.checked_shl(failures.min(20)).unwrap_or(u32::MAX);
         let whole = limits.backoff_min.saturating_mul(doubled).min(limits.backoff_max);
         self.draws = self.draws.wrapping_add(1);
-        // Keyed with system randomness; it need not be secret.
+        // The hasher is keyed with system randomness. The jitter does not need to be secret.
         let draw = u32::from(self.random.hash_one((self.draws, peer)).to_le_bytes()[0]);
         let half = whole.checked_div(2).unwrap_or_default();
         let part = half.saturating_mul(draw).checked_div(255).unwrap_or_default();
         half.saturating_add(part)
     }
 
-    /// See [`SECOND_DIALLER_DELAY`].
+    /// Returns the extra wait that keeps two peers from dialling each other at once. See
+    /// [`SECOND_DIALLER_DELAY`].
     fn dial_delay(&self, peer: PeerId) -> Duration {
-        // A peer that is visited does not dial us.
+        // A visited peer is one that we connect to only temporarily. It does not dial us, so there
+        // is no need to wait for it.
         let is_visited = self.shared.book().peers.get(&peer).is_some_and(|entry| entry.is_visited);
         if is_visited || self.shared.local < peer { Duration::ZERO } else { SECOND_DIALLER_DELAY }
     }
 
-    /// The entry of a connected or known peer.
+    /// Applies `change` to the peer's entry, if the peer is connected or known.
     fn with_peer(&self, peer: PeerId, change: impl FnOnce(&mut Peer)) {
         if let Some(entry) = self.shared.book().peers.get_mut(&peer) {
             change(entry);

@@ -7,36 +7,36 @@ use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use crate::config::RESPONSE_BYTES_MAX;
 use crate::handshake::HandshakeError;
 
-/// Something arrived or changed.
+/// An incoming message or a connection change that the swarm reports to the application.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum SwarmEvent {
     /// A one-way message. Messages of one sender arrive in order; some may be lost.
     Message {
-        /// The sender; the connection proves it.
+        /// The sender, as authenticated by the connection.
         from: PeerId,
         /// What was sent.
         body: Bytes,
     },
     /// A member's request.
     Request {
-        /// The sender; the connection proves it.
+        /// The sender, as authenticated by the connection.
         from: PeerId,
         /// The request.
         body: Bytes,
-        /// For the response. Dropping it unused tells the sender at once.
+        /// The slot for the response. Dropping it unused fails the sender's request at once.
         reply: ReplySlot,
     },
-    /// A request of a peer that is no committee member, at most
-    /// [`crate::Limits::other_requests_max`] at a time.
+    /// A request from a peer that is not a committee member. At most
+    /// [`crate::Limits::other_requests_max`] are outstanding at a time.
     OtherRequest {
-        /// The sender; the connection proves it.
+        /// The sender, as authenticated by the connection.
         from: PeerId,
-        /// The address that its connection comes from. An IPv6 address is cut to its /48.
+        /// The remote address of the connection. An IPv6 address is truncated to its /48 prefix.
         origin: Option<std::net::IpAddr>,
         /// The request, at most [`crate::OTHER_REQUEST_BYTES_MAX`] bytes.
         body: Bytes,
-        /// For the response. Dropping it unused tells the sender at once.
+        /// The slot for the response. Dropping it unused fails the sender's request at once.
         reply: ReplySlot,
     },
     /// A gossiped message. It is passed on after [`crate::SwarmHandle::report`] accepts it. Our own
@@ -46,7 +46,7 @@ pub enum SwarmEvent {
         from: PeerId,
         /// One of [`crate::SwarmConfig::topics`].
         topic: String,
-        /// Names it in the report.
+        /// The id under which the application reports its verdict.
         id: GossipId,
         /// What was published.
         body: Bytes,
@@ -57,11 +57,12 @@ pub enum SwarmEvent {
     Disconnected(PeerId),
     /// We listen here.
     Listening(Multiaddr),
-    /// A handshake failed. For peers outside the address book, one a second is reported.
+    /// A handshake failed. For peers outside the address book, at most one failure per second is
+    /// reported.
     Refused {
-        /// Who; the connection proves it.
+        /// The peer, as authenticated by the connection.
         peer: PeerId,
-        /// Why.
+        /// Why the handshake failed.
         refusal: HandshakeError,
     },
 }
@@ -79,7 +80,7 @@ impl SwarmEvent {
     }
 }
 
-/// Names a gossiped message and the peer that brought it.
+/// Identifies a gossiped message and the peer that delivered it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GossipId {
     pub(crate) message: gossipsub::MessageId,
@@ -97,12 +98,13 @@ pub enum Verdict {
     Ignore,
 }
 
-/// Takes the response to a request.
+/// A single-use slot through which the application responds to a request.
 #[derive(Debug)]
 pub struct ReplySlot {
     pub(crate) channel: ResponseChannel<Bytes>,
     pub(crate) answers: mpsc::UnboundedSender<Answer>,
-    /// Held for another peer's request until it is answered.
+    /// The permit that a non-member's request holds until it is answered. `None` for a member's
+    /// request.
     pub(crate) permit: Option<OwnedSemaphorePermit>,
 }
 
@@ -124,12 +126,12 @@ impl ReplySlot {
     }
 }
 
-/// Answers of the application. The queue is bounded by the requests and gossip handed out: there is
-/// at most one answer for each.
+/// A response or verdict on its way from the application to the swarm's task. The queue needs no
+/// limit of its own, because each delivered request or gossip message gets at most one answer.
 #[derive(Debug)]
 pub(crate) enum Answer {
     Reply(ResponseChannel<Bytes>, Bytes),
-    /// To a peer that is no committee member.
+    /// A response to a peer that is not a committee member.
     OtherReply(ResponseChannel<Bytes>, Bytes),
     Verdict(GossipId, Verdict),
 }
@@ -144,7 +146,7 @@ pub struct ReplyError {
     pub max: usize,
 }
 
-/// Why a one-way message was not taken.
+/// Why a one-way message was not queued.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SendError {
@@ -165,8 +167,8 @@ pub enum SendError {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RequestError {
-    /// Larger than [`crate::REQUEST_BYTES_MAX`], or [`crate::OTHER_REQUEST_BYTES_MAX`] if we are no
-    /// committee member.
+    /// The request is larger than [`crate::REQUEST_BYTES_MAX`], or than
+    /// [`crate::OTHER_REQUEST_BYTES_MAX`] if we are not a committee member.
     #[error("request of {got} bytes, at most {max} can be sent")]
     TooLarge {
         /// Bytes given.
@@ -174,10 +176,10 @@ pub enum RequestError {
         /// Bytes allowed.
         max: usize,
     },
-    /// No connection now; known peers are being dialled.
+    /// The peer is not connected. If it is in the address book, the swarm keeps dialling it.
     #[error("not connected")]
     NotConnected,
-    /// As many requests as allowed are under way to this peer.
+    /// The limit on requests in flight to this peer has been reached.
     #[error("too many requests under way to this peer")]
     Busy,
     /// No answer in time.
@@ -194,7 +196,7 @@ pub enum RequestError {
     Stopped,
 }
 
-/// Why a message was not taken for publishing.
+/// Why a message was not accepted for publishing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum PublishError {

@@ -1,4 +1,8 @@
-//! The application's end of a swarm.
+//! The handle through which the application controls a swarm, and the state that it shares with the
+//! swarm's task.
+//!
+//! The *address book* lists the peers that the swarm dials and keeps connected. A *visit* is a
+//! temporary entry in it.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -24,21 +28,21 @@ use crate::outbox::Outbox;
 /// What is known of a peer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PeerStatus {
-    /// Who.
+    /// The peer's id.
     pub peer: PeerId,
     /// Its first address, if it is in the address book.
     pub addr: Option<Multiaddr>,
-    /// Whether a connection stands.
+    /// Whether the peer is connected.
     pub connected: bool,
     /// The wire version of the connection.
     pub version: Option<u16>,
     /// Last measured round trip.
     pub round_trip: Option<Duration>,
-    /// One-way messages waiting for it.
+    /// The number of one-way messages queued for the peer.
     pub waiting: usize,
 }
 
-/// Counts since the start.
+/// The swarm's counters since it started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub struct Stats {
@@ -52,16 +56,16 @@ pub struct Stats {
     pub messages_expired: u64,
     /// Bytes written to all connections.
     pub bytes_sent: u64,
-    /// Bytes read from them.
+    /// Bytes read from all connections.
     pub bytes_received: u64,
-    /// Questions, and news of connections, refused because the application is behind, and large
+    /// Requests and connection events dropped because the application is behind, plus large
     /// messages refused for lack of memory.
     pub inbound_refused: u64,
     /// Gossip handed to the application.
     pub gossip_received: u64,
     /// Gossip not handed to the application because it is behind.
     pub gossip_ignored: u64,
-    /// Gossip of ours that no peer took.
+    /// Our own gossip messages that could not be sent to any peer.
     pub gossip_unsent: u64,
     /// Handshakes that failed.
     pub hellos_refused: u64,
@@ -85,7 +89,7 @@ pub(crate) struct Counters {
     pub(crate) restarts: AtomicU64,
 }
 
-/// Adds to a counter; 2^64 events do not happen.
+/// Adds to a counter. A 64-bit counter does not overflow in practice.
 pub(crate) fn count(counter: &AtomicU64, n: u64) {
     counter.fetch_add(n, Ordering::Relaxed);
 }
@@ -103,7 +107,7 @@ pub(crate) enum Command {
         topic: String,
         body: Bytes,
     },
-    /// What a test does to libp2p itself.
+    /// Lets a test run a closure on the libp2p swarm.
     #[cfg(test)]
     Do(Deed),
 }
@@ -124,9 +128,9 @@ impl std::fmt::Debug for Deed {
 /// A peer, shared by the handle and the swarm's task.
 #[derive(Debug)]
 pub(crate) struct Peer {
-    /// Its addresses; none for a peer outside the address book.
+    /// The peer's addresses. The list is empty for a peer outside the address book.
     pub(crate) addrs: Vec<Multiaddr>,
-    /// Whether its addresses are those of [`SwarmHandle::visit`].
+    /// Whether the addresses were set by [`SwarmHandle::visit`], which makes the entry temporary.
     pub(crate) is_visited: bool,
     /// The wire version of its newest connection; none while it is not connected.
     pub(crate) version: Option<u16>,
@@ -154,23 +158,23 @@ pub(crate) struct Book {
     pub(crate) peers: HashMap<PeerId, Peer>,
     /// Peers to be dialled.
     pub(crate) added: Vec<PeerId>,
-    /// Peers to disconnect that have left the book.
+    /// Peers that were removed from the book and have to be disconnected.
     pub(crate) removed: Vec<PeerId>,
-    /// Peers to disconnect that stay in it.
+    /// Peers that have to be disconnected but stay in the book.
     pub(crate) hung_up: Vec<PeerId>,
 }
 
 #[derive(Debug)]
 pub(crate) struct Shared {
     pub(crate) local: PeerId,
-    /// Set before the first handle exists.
+    /// The listening address, which is set before the first handle is created.
     pub(crate) listen: OnceLock<Multiaddr>,
     pub(crate) topics: Vec<String>,
     pub(crate) ask_only: bool,
     pub(crate) limits: Limits,
     pub(crate) counters: Counters,
     pub(crate) handshakes: HandshakeResults,
-    /// The book or the handshakes has news.
+    /// Wakes the swarm's task when the book has changed or a handshake has failed.
     pub(crate) wake: Notify,
     pub(crate) stop: Notify,
     book: Mutex<Book>,
@@ -192,12 +196,13 @@ impl Shared {
         }
     }
 
-    /// Code under this lock only moves bytes, so the book stays usable after a panic.
+    /// Locks the address book. Poisoning is ignored, because code under this lock only moves data
+    /// and cannot leave the book unusable.
     pub(crate) fn book(&self) -> MutexGuard<'_, Book> {
         self.book.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The outbox of a peer; an unknown peer gets an entry.
+    /// Returns the peer's outbox, and creates an entry if the peer is unknown.
     pub(crate) fn outbox(&self, peer: PeerId) -> Arc<Outbox> {
         let mut book = self.book();
         let entry = book.peers.entry(peer).or_insert_with(|| Peer::new(&self.limits));
@@ -222,8 +227,8 @@ impl SwarmHandle {
         self.shared.local
     }
 
-    /// Where we listen, with the port the system chose; the first such address when listening on
-    /// all interfaces.
+    /// Returns the address on which we listen, including the port that the system chose. If we
+    /// listen on all interfaces, this is the first address that was reported.
     #[must_use]
     pub fn listen_addr(&self) -> &Multiaddr {
         self.shared.listen.get_or_init(Multiaddr::empty)
@@ -235,19 +240,19 @@ impl SwarmHandle {
         self.set_peer(entry.peer, vec![entry.addr]);
     }
 
-    /// The same for a peer that may be found at several addresses: all are dialled at once, and the
-    /// first that answers counts.
+    /// Adds a peer that may be reachable at several addresses to the address book. All addresses
+    /// are dialled at once, and the first that answers is used.
     pub fn set_peer(&self, peer: PeerId, addrs: Vec<Multiaddr>) {
         self.enter(peer, addrs, false);
     }
 
-    /// Dials a peer at once, and keeps it connected until [`Self::leave`]. Neither changes a peer
-    /// of [`Self::set_peer`].
+    /// Dials a peer at once and keeps it connected until [`Self::leave`] is called. Neither call
+    /// affects a peer that was added with [`Self::set_peer`].
     pub fn visit(&self, peer: PeerId, addrs: Vec<Multiaddr>) {
         self.enter(peer, addrs, true);
     }
 
-    /// Ends a visit.
+    /// Removes and disconnects a peer that was added by `visit`.
     pub fn leave(&self, peer: PeerId) {
         self.remove_if(peer, |entry| entry.is_visited);
     }
@@ -291,9 +296,9 @@ impl SwarmHandle {
         self.shared.wake.notify_one();
     }
 
-    /// Queues a one-way message. Never waits; when the peer's outbox is full its oldest message is
-    /// dropped and counted in [`Stats`]. So is one that waits too long
-    /// ([`Limits::message_age_max`], [`Limits::backlog_age_max`]).
+    /// Queues a one-way message without waiting. If the peer's outbox is full, its oldest message
+    /// is dropped. A message is also dropped if it waits too long ([`Limits::message_age_max`],
+    /// [`Limits::backlog_age_max`]). [`Stats`] counts both cases.
     ///
     /// # Errors
     /// [`SendError`].
@@ -301,7 +306,8 @@ impl SwarmHandle {
         self.send_all(peer, vec![body])
     }
 
-    /// [`Self::send`] for several messages. They wake the connection once and share a packet.
+    /// Queues several messages, like [`Self::send`]. They wake the connection only once and can
+    /// share a packet.
     ///
     /// # Errors
     /// [`SendError`]. If a message is too large, the others are queued all the same.
@@ -318,7 +324,7 @@ impl SwarmHandle {
         }
     }
 
-    /// Asks a peer and waits for the answer, at most `timeout` and at most
+    /// Sends a request and waits for the response, for no longer than `timeout` or
     /// [`Limits::stream_timeout`].
     ///
     /// # Errors
@@ -332,8 +338,8 @@ impl SwarmHandle {
         self.ask(peer, body, timeout, self.shared.ask_only).await
     }
 
-    /// The same in the way of a peer that is no committee member. A member needs this where it is
-    /// not taken for one any more.
+    /// Sends a request over the protocol for non-members. A member needs this to reach a peer that
+    /// no longer recognizes it as a member.
     ///
     /// # Errors
     /// [`RequestError`].
@@ -346,8 +352,8 @@ impl SwarmHandle {
         self.ask(peer, body, timeout, true).await
     }
 
-    /// As [`Self::request`], but tries again while too many of our requests to the peer are under
-    /// way.
+    /// Sends a request like [`Self::request`], but retries while too many of our requests to the
+    /// peer are in flight.
     ///
     /// # Errors
     /// [`RequestError`], which is `Busy` if there is no room within `wait_max`.
@@ -391,8 +397,9 @@ impl SwarmHandle {
         tokio::time::timeout(timeout, ask).await.unwrap_or(Err(RequestError::Timeout))
     }
 
-    /// Gossips to every subscriber of one of our topics. Without subscribers it is not sent (see
-    /// [`Stats::gossip_unsent`]), and equal bytes on a topic are sent once a minute at most.
+    /// Publishes a message to all subscribers of one of our topics. A message without subscribers
+    /// is not sent (see [`Stats::gossip_unsent`]). Identical bytes are sent on a topic at most once
+    /// a minute.
     ///
     /// # Errors
     /// [`PublishError`].
@@ -407,7 +414,8 @@ impl SwarmHandle {
         self.commands.try_send(Command::Publish { topic, body }).map_err(|_| PublishError::Full)
     }
 
-    /// Decides on a gossiped message, within 15 s.
+    /// Reports the application's verdict on a gossiped message. It must be called within 15 s of
+    /// the message's arrival.
     pub fn report(&self, id: GossipId, verdict: Verdict) {
         drop(self.answers.send(Answer::Verdict(id, verdict)));
     }
@@ -448,7 +456,7 @@ impl SwarmHandle {
         all
     }
 
-    /// Connected peers that subscribed to a topic of ours.
+    /// Returns the number of connected peers that subscribe to `topic`.
     #[must_use]
     pub fn subscribers(&self, topic: &str) -> usize {
         let book = self.shared.book();
@@ -456,7 +464,7 @@ impl SwarmHandle {
         book.peers.values().filter(subscribed).count()
     }
 
-    /// Counts since the start.
+    /// Returns the swarm's counters since it started.
     #[must_use]
     pub fn stats(&self) -> Stats {
         let counters = &self.shared.counters;
@@ -481,7 +489,7 @@ impl SwarmHandle {
     pub async fn shutdown(&self) {
         self.shared.stop.notify_one();
         let mut done = self.done.clone();
-        // The task never sends; its end closes the channel.
+        // The task never sends on this channel. The channel closes when the task ends.
         while done.changed().await.is_ok() {}
     }
 }

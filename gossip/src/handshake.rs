@@ -4,17 +4,21 @@
 //! TCP · Noise (peer id) · hello (network and role) · Yamux · everything else
 //! ```
 //!
-//! Both sides send a hello (protocol versions, network, genesis and a fresh nonce, see [`hello`])
-//! and compare. Then each proves its role over the other's nonce. A connection uses the newest
-//! version that both sides speak; a peer without one, or of another network, is disconnected. A
-//! committee member may send messages, requests and gossip; another peer may not
-//! ([`members_only::MembersOnly`]). [`Admission`] makes and checks the proofs: here they are bytes.
+//! Both sides send a *hello* with their protocol versions, network, genesis and a fresh nonce (see
+//! [`hello`]). A peer is disconnected if it belongs to another network or has no version in common
+//! with us. Otherwise the connection uses the newest common version, and each side proves its role
+//! over the other's nonce. Only a committee member may use the protocols for messages, requests and
+//! gossip ([`members_only::MembersOnly`]). This crate treats proofs as opaque bytes, which
+//! [`Admission`] creates and verifies.
 //!
-//! libp2p's identify does not do: it runs when the connection is open already, so frames of unknown
-//! peers would be read before its answer is there, and it proves no key but the connection's own.
-//! Here a connection has no streams before the hello is done. It can make us hold the buffers of
-//! Noise and of [`hello`] until the transport's time limit, and the number of such connections is
-//! bounded ([`crate::Limits::pending_max`]).
+//! libp2p's identify protocol is not enough. It runs on a connection that is already open, so we
+//! would read frames from unknown peers before it completes, and it proves no key other than the
+//! connection's own. With our handshake, a connection has no streams until the hello is done. Until
+//! the transport's time limit, such a connection ties up only the buffers of Noise and of
+//! [`hello`], and the number of these connections is bounded ([`crate::Limits::pending_max`]).
+//!
+//! Gossip is relayed unchanged between peers of different versions, so it must use the oldest
+//! format that is still supported.
 
 use std::{
     collections::VecDeque,
@@ -33,23 +37,24 @@ pub(crate) mod upgrade;
 #[cfg(test)]
 mod tests;
 
-/// Bytes of a nonce.
+/// The size of a nonce, in bytes.
 pub const NONCE_BYTES: usize = 32;
-/// Most bytes of a proof.
+/// The largest proof of a role, in bytes.
 pub const PROOF_BYTES_MAX: usize = 512;
-/// Connections whose hello is done and that the swarm has not reported yet. Only failed dials can
-/// fill this.
+/// The most finished handshakes that may wait for the swarm to report their connection. An entry
+/// stays behind only if its dial fails after the handshake, so the queue is normally almost empty.
 const ADMITTED_MAX: usize = 1_024;
-/// Failed handshakes that wait to be reported.
+/// The most failed handshakes that may wait to be reported.
 const REFUSALS_MAX: usize = 16;
 
 /// Which network a node belongs to, and which wire versions it speaks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NetworkTag {
-    /// The oldest wire version that it speaks. A version covers everything that is said on a
+    /// The oldest wire version that the node speaks. One version number covers all protocols on a
     /// connection.
     pub oldest: u16,
-    /// The newest one. The node speaks all versions in between.
+    /// The newest wire version that the node speaks. It also speaks all versions between the oldest
+    /// and this one.
     pub newest: u16,
     /// The network's number.
     pub network: u32,
@@ -58,8 +63,8 @@ pub struct NetworkTag {
 }
 
 impl NetworkTag {
-    /// Prefix of every protocol's name. It has no version: peers of two releases have to understand
-    /// each other.
+    /// Returns the prefix of every protocol name. It contains no version, because peers of
+    /// different releases have to understand each other.
     #[must_use]
     pub fn prefix(&self) -> String {
         let genesis = Hex(&self.genesis).to_string();
@@ -73,7 +78,7 @@ impl NetworkTag {
         (newest >= self.oldest.max(other.oldest)).then_some(newest)
     }
 
-    /// `wire version 9` or `wire versions 9 to 10`.
+    /// Describes the supported versions, as in `wire version 9` or `wire versions 9 to 10`.
     fn versions(&self) -> String {
         let NetworkTag { oldest, newest, .. } = self;
         if oldest == newest {
@@ -98,8 +103,9 @@ impl fmt::Display for Hex<'_> {
     }
 }
 
-/// What a proof signs. The nonce is the listener's and new on each connection, and the connection
-/// proves both ids, so a proof is valid on one connection only.
+/// The data that a peer signs to prove its role. The verifying side picks a fresh nonce for each
+/// connection, and the connection authenticates both peer ids. So a proof cannot be replayed on
+/// another connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Challenge {
     /// The peer that proves its role.
@@ -113,27 +119,29 @@ pub struct Challenge {
 /// A peer's role on one connection.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PeerRole {
-    /// A committee member: may send messages, requests and gossip. The bytes name the member; they
-    /// are only compared here. A member is connected under one peer id at a time, the newest.
+    /// A committee member, which may send messages, requests and gossip. The bytes identify the
+    /// member, and this crate only compares them. A member is connected under one peer id at a
+    /// time, and the newest wins.
     Member(Vec<u8>),
-    /// Another peer of the network.
+    /// A peer of the same network that is not a committee member.
     Other,
 }
 
 /// Proves our role and checks that of peers. Called on the connections' tasks; a call may take a
 /// few hundred microseconds.
 pub trait Admission: fmt::Debug + Send + Sync {
-    /// Our proof, at most [`PROOF_BYTES_MAX`] bytes.
+    /// Returns the proof of our role, which has at most [`PROOF_BYTES_MAX`] bytes.
     fn introduce(&self, challenge: &Challenge) -> Vec<u8>;
 
-    /// The speaker's role, by its proof.
+    /// Verifies the speaker's proof and returns its role.
     ///
     /// # Errors
-    /// Why it is disconnected, as text for the log.
+    /// The reason for disconnecting the peer, as text for the log.
     fn judge(&self, challenge: &Challenge, proof: &[u8]) -> Result<PeerRole, String>;
 
-    /// A connection is open on which `peer` has proven to be `member`. Called before anything is
-    /// read from it, in the order of the connections, on the swarm's task: it must not wait.
+    /// Notifies the application that a connection has opened on which `peer` proved to be `member`.
+    /// The swarm's task calls this in the order of the connections, before it reads anything from
+    /// the new one, so the call must not block.
     fn enter(&self, member: &[u8], peer: PeerId) {
         let _ = (member, peer);
     }
@@ -143,7 +151,7 @@ pub trait Admission: fmt::Debug + Send + Sync {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum HandshakeError {
-    /// It has another genesis or another network number.
+    /// The peer has a different genesis or network number.
     #[error("the peer is of another network: it has {theirs}, we have {ours}")]
     OtherNetwork {
         /// The peer's network.
@@ -151,7 +159,7 @@ pub enum HandshakeError {
         /// Our network.
         ours: NetworkTag,
     },
-    /// It is of our network, but speaks none of our versions.
+    /// The peer belongs to our network but speaks none of our wire versions.
     #[error("the peer speaks {}, we speak {} (genesis {})", theirs.versions(), ours.versions(), Hex(&ours.genesis))]
     OtherVersion {
         /// The peer's network and versions.
@@ -159,7 +167,7 @@ pub enum HandshakeError {
         /// Our network and versions.
         ours: NetworkTag,
     },
-    /// It does not prove the role that it claims.
+    /// The peer failed to prove the role that it claims.
     #[error("the peer's proof is refused: {0}")]
     Proof(String),
 }
@@ -172,13 +180,13 @@ pub(crate) struct Greeted {
     pub(crate) version: u16,
 }
 
-/// Results of handshakes, from the connections' tasks to the swarm's.
+/// Passes the results of handshakes from the connections' tasks to the swarm's task.
 #[derive(Debug, Default)]
 pub(crate) struct HandshakeResults(Mutex<Waiting>);
 
 #[derive(Debug, Default)]
 struct Waiting {
-    /// The hello is done, and the swarm does not know the connection yet.
+    /// Finished handshakes whose connections the swarm has not seen yet.
     admitted: VecDeque<(PeerId, Multiaddr, Greeted)>,
     refusals: Vec<(PeerId, HandshakeError)>,
 }
@@ -188,21 +196,23 @@ impl HandshakeResults {
         change(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// A hello is done. Kept by peer and address: the transport does not know the connection's
-    /// number.
+    /// Records a successful handshake. It is keyed by peer and address, because the transport does
+    /// not know the connection's id.
     fn admit(&self, peer: PeerId, addr: &Multiaddr, greeted: Greeted) {
         self.with(|waiting| {
-            // Left over from dials that another peer answered.
+            // Entries pile up only when a dial is answered by a different peer than expected. Drop
+            // the oldest.
             while waiting.admitted.len() >= ADMITTED_MAX {
                 waiting.admitted.pop_front();
             }
-            waiting.admitted.push_back((peer, bare(addr), greeted));
+            waiting.admitted.push_back((peer, without_peer_id(addr), greeted));
         });
     }
 
-    /// The result for a connection that is being established; each hello serves one connection.
+    /// Removes and returns the handshake result for a connection that is being established. Each
+    /// result is used only once.
     fn take(&self, peer: PeerId, addr: &Multiaddr) -> Option<Greeted> {
-        let addr = bare(addr);
+        let addr = without_peer_id(addr);
         self.with(|waiting| {
             let found =
                 waiting.admitted.iter().position(|(who, at, _)| *who == peer && *at == addr)?;
@@ -210,7 +220,8 @@ impl HandshakeResults {
         })
     }
 
-    /// Keeps a failure for the report. Unknown peers can cause any number, so only a few are kept.
+    /// Records a failed handshake for reporting. Unknown peers can cause any number of failures, so
+    /// only a few are kept.
     fn refuse(&self, peer: PeerId, refusal: HandshakeError) {
         self.with(|waiting| {
             if waiting.refusals.len() < REFUSALS_MAX {
@@ -219,14 +230,14 @@ impl HandshakeResults {
         });
     }
 
-    /// Failures since the last call.
+    /// Returns the handshakes that have failed since the last call.
     pub(crate) fn refusals(&self) -> Vec<(PeerId, HandshakeError)> {
         self.with(|waiting| std::mem::take(&mut waiting.refusals))
     }
 }
 
-/// Without a `/p2p/…` at its end, which a dialled address has and its connection may not.
-fn bare(addr: &Multiaddr) -> Multiaddr {
+/// Strips a trailing `/p2p/…`, which a dialled address has but the connection's address may lack.
+fn without_peer_id(addr: &Multiaddr) -> Multiaddr {
     let mut addr = addr.clone();
     if let Some(Protocol::P2p(_)) = addr.iter().last() {
         addr.pop();

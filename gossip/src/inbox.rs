@@ -1,7 +1,8 @@
-//! Events on their way to the application, bounded by count and bytes.
+//! The queue of events for the application, bounded by count and bytes.
 //!
-//! What does not fit is *held*: a message by its connection, which reads nothing more meanwhile, so
-//! that the sender soon stops; everything else by the swarm's task, up to a bound.
+//! An event that does not fit into the queue is *held* until there is room. A one-way message is
+//! held by its connection, which stops reading and so slows the sender down. All other events are
+//! held by the swarm's task, up to a limit.
 
 use std::{
     collections::VecDeque,
@@ -21,9 +22,9 @@ use crate::codec::Budget;
 use crate::config::Limits;
 use crate::event::SwarmEvent;
 
-/// Bookkeeping of an event, counted as bytes so that empty messages are not free.
+/// The overhead charged for each event, in bytes, so that empty messages are not free.
 const EVENT_BYTES: usize = 128;
-/// Held events may take this many times the count that may wait for the application.
+/// The limit on held events, as a multiple of the capacity of the application's queue.
 const HELD_FACTOR: usize = 16;
 
 /// Receives the swarm's events. Dropping it stops the swarm.
@@ -47,7 +48,8 @@ impl EventReceiver {
 #[derive(Debug)]
 pub(crate) struct Queued {
     event: SwarmEvent,
-    /// The event's share of the queue's bytes, until it is received.
+    /// The event's share of the queue's byte limit, which is released when the application receives
+    /// it.
     _room: OwnedSemaphorePermit,
 }
 
@@ -59,13 +61,13 @@ pub(crate) struct Reservation {
 }
 
 impl Reservation {
-    /// Hands the event over.
+    /// Puts `event` into the reserved place in the queue.
     pub(crate) fn fill(self, event: SwarmEvent) {
         self.slot.send(Queued { event, _room: self.room });
     }
 }
 
-/// The application's queue; clones share its bounds.
+/// The sending end of the application's queue. Clones share its limits.
 #[derive(Debug, Clone)]
 pub(crate) struct Delivery {
     queue: mpsc::Sender<Queued>,
@@ -83,7 +85,7 @@ struct Amounts {
     bytes: AtomicUsize,
 }
 
-/// Events that are held, counted as long as this lives.
+/// A guard that counts events as held until it is dropped.
 #[derive(Debug)]
 pub(crate) struct Holding {
     held: Arc<Amounts>,
@@ -118,7 +120,7 @@ impl Delivery {
         u32::try_from(held_bytes(event)).unwrap_or(u32::MAX).min(self.room_max)
     }
 
-    /// Hands an event over, or gives it back if there is no room now.
+    /// Queues an event for the application, or returns it if the queue is full.
     #[must_use]
     pub(crate) fn offer(&self, event: SwarmEvent) -> Option<SwarmEvent> {
         let Ok(slot) = self.queue.try_reserve() else {
@@ -144,7 +146,8 @@ impl Delivery {
         }))
     }
 
-    /// Counts events as held. While any are, the application does not keep up.
+    /// Counts events as held until the returned guard is dropped. The application is considered
+    /// behind while any event is held.
     pub(crate) fn hold(&self, count: usize, bytes: usize) -> Holding {
         self.held.count.fetch_add(count, Ordering::Relaxed);
         self.held.bytes.fetch_add(bytes, Ordering::Relaxed);
@@ -157,8 +160,8 @@ impl Delivery {
     }
 }
 
-/// Waits for room in the application's queue. Never ends once the application is gone, which
-/// [`Delivery::closed`] reports.
+/// A future that waits for room in the application's queue. It never resolves if the application is
+/// gone, which [`Delivery::closed`] reports instead.
 pub(crate) struct Waiting(Pin<Box<dyn Future<Output = Reservation> + Send>>);
 
 impl Future for Waiting {
@@ -175,7 +178,7 @@ impl fmt::Debug for Waiting {
     }
 }
 
-/// Bytes that an event counts as.
+/// Returns the number of bytes that an event is charged against the limits.
 fn held_bytes(event: &SwarmEvent) -> usize {
     event.body_bytes().saturating_add(EVENT_BYTES)
 }
@@ -187,13 +190,13 @@ struct Held {
     _budget: Budget,
 }
 
-/// The events of the swarm's task.
+/// The events that the swarm's task holds until the application's queue has room.
 #[derive(Debug)]
 pub(crate) struct Inbox {
     delivery: Delivery,
     held: VecDeque<Held>,
-    /// The wait of the first one. It is kept, since a new wait would stand behind those of all
-    /// connections.
+    /// The pending reservation for the first held event. It is kept between polls, because a new
+    /// one would queue up behind the reservations of all connections.
     wait: Option<Waiting>,
 }
 
@@ -211,8 +214,8 @@ impl Inbox {
         self.held.is_empty() && self.delivery.held.count.load(Ordering::Relaxed) == 0
     }
 
-    /// Whether another event with a body of `bytes` may be held; a first one always may, however
-    /// large.
+    /// Returns whether another event with a body of `bytes` may be held. If none is held, any event
+    /// is accepted, however large.
     pub(crate) fn has_room(&self, bytes: usize) -> bool {
         let held = &self.delivery.held;
         let count = held.count.load(Ordering::Relaxed);
@@ -222,15 +225,15 @@ impl Inbox {
             || (count < self.delivery.held_count_max && bytes <= self.delivery.held_bytes_max)
     }
 
-    /// Appends an event; [`Self::pump`] moves it on.
+    /// Holds an event until [`Self::pump`] moves it to the application's queue.
     pub(crate) fn push(&mut self, event: SwarmEvent, budget: Budget) {
         let holding = self.delivery.hold(1, held_bytes(&event));
         self.held.push_back(Held { event, _holding: holding, _budget: budget });
     }
 
-    /// Moves events to the application as far as they fit.
+    /// Moves held events to the application's queue until it is full.
     pub(crate) fn pump(&mut self) {
-        // The first one waits for its room; none overtakes it.
+        // The first event is already waiting for room, and no other may overtake it.
         if self.wait.is_some() {
             return;
         }
@@ -246,8 +249,9 @@ impl Inbox {
         }
     }
 
-    /// Waits for room for the next held event and hands it over. Never ends while none is held.
-    /// Cancel-safe: the wait is kept.
+    /// Waits until the queue has room for the next held event, and delivers it. Never resolves
+    /// while no event is held. It is cancel-safe, because the pending reservation is kept in
+    /// `self`.
     pub(crate) async fn room(&mut self) {
         let Some(next) = self.held.front() else {
             return std::future::pending().await;
@@ -259,7 +263,7 @@ impl Inbox {
         }
     }
 
-    /// Whether [`Self::room`] is to be awaited.
+    /// Returns whether any event is held, in which case the caller should await [`Self::room`].
     pub(crate) fn waits(&self) -> bool {
         !self.held.is_empty()
     }

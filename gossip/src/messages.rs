@@ -37,8 +37,8 @@ pub(super) mod tests;
 use handler::Handler;
 pub(crate) use parts::Parts;
 
-/// Creates the [`Handler`] of each connection. Must come after all behaviours that may deny a
-/// connection, since it creates the peer's entry in the book.
+/// Creates the [`Handler`] of each connection. It must come after all behaviours that may deny a
+/// connection, because it adds the peer to the shared peer table.
 #[derive(Debug)]
 pub(crate) struct Behaviour {
     parts: Arc<Parts>,

@@ -1,4 +1,5 @@
-//! One-way messages waiting for one peer. No I/O and no clock: the caller passes the time.
+//! The queue of one-way messages for one peer. It does no I/O and reads no clock, so the caller
+//! passes the time.
 
 use std::{
     collections::VecDeque,
@@ -12,11 +13,12 @@ use libp2p::swarm::ConnectionId;
 
 use crate::config::Limits;
 
-/// Most bytes of the messages that share one write. A larger message is written alone.
+/// The most message bytes that share one write. A larger message is written alone.
 const WRITE_BYTES_MAX: usize = 256 << 10;
 
-/// A queue that is bounded by count and bytes. The oldest message is dropped for the newest, which
-/// is more useful to the peer. The application's handle and the connections to the peer share it.
+/// A message queue that is bounded by count and bytes. When it is full, the oldest message is
+/// dropped, because the newest is more useful to the peer. The application's handle fills it, and
+/// the connections to the peer drain it.
 #[derive(Debug)]
 pub(crate) struct Outbox {
     count_max: usize,
@@ -44,7 +46,8 @@ impl Outbox {
     /// Adds messages, and returns how many older ones were dropped for them.
     pub(crate) fn push(&self, now: Instant, messages: Vec<Bytes>) -> u64 {
         let mut state = self.state();
-        // If messages wait already, the writer has been woken or is busy.
+        // Wake the writer only if the queue was empty. Otherwise it has already been woken or is
+        // busy.
         let writer =
             state.writers.last().filter(|_| state.waiting.is_empty()).map(|(_, task)| task.clone());
         for message in messages {
@@ -92,7 +95,8 @@ impl Outbox {
         Writer { outbox: self, connection }
     }
 
-    /// Code under this lock only moves bytes, so the queue stays usable after a panic.
+    /// Locks the queue. Poisoning is ignored, because code under this lock only moves data and
+    /// cannot leave the queue unusable.
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -1,6 +1,7 @@
-//! The decoders of untrusted bytes, for the fuzz targets (`node/fuzz`): the functions that
-//! connections use, over a stream in memory. And a handshake from outside, for the hostile peer
-//! (`gossip/hostile`).
+//! Entry points for testing with untrusted input.
+//!
+//! The fuzz targets (`node/fuzz`) run the connections' real decoders over a stream in memory. The
+//! hostile peer (`gossip/hostile`) performs a handshake without a swarm.
 
 use std::{
     io::{self, Cursor, Read as _},
@@ -17,9 +18,9 @@ use crate::{Admission, NetworkTag, PeerRole, handshake};
 pub const HELLO: &str = handshake::upgrade::NAME;
 
 /// A peer that has sent all its bytes and reads nothing.
-struct Said<'a>(Cursor<&'a [u8]>);
+struct ScriptedPeer<'a>(Cursor<&'a [u8]>);
 
-impl AsyncRead for Said<'_> {
+impl AsyncRead for ScriptedPeer<'_> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         _: &mut Context<'_>,
@@ -29,7 +30,7 @@ impl AsyncRead for Said<'_> {
     }
 }
 
-impl AsyncWrite for Said<'_> {
+impl AsyncWrite for ScriptedPeer<'_> {
     fn poll_write(
         self: Pin<&mut Self>,
         _: &mut Context<'_>,
@@ -51,7 +52,8 @@ fn never() -> io::Error {
     io::Error::other("a stream in memory never waits")
 }
 
-/// Kind, flags and length of each Yamux frame in bytes that arrive `size` at a time.
+/// Parses `bytes` as if they arrived in chunks of `size`, and returns the kind, flags and length of
+/// each Yamux frame.
 #[must_use]
 pub fn multiplexed(bytes: &[u8], size: usize) -> Vec<(u8, u16, u32)> {
     handshake::guard::headers(bytes, size)
@@ -68,7 +70,7 @@ pub fn hello(
     local: PeerId,
     peer: PeerId,
 ) -> Result<PeerRole, String> {
-    let mut io = Said(Cursor::new(stream));
+    let mut io = ScriptedPeer(Cursor::new(stream));
     let exchange = pin!(handshake::hello::exchange(&mut io, ours, admission, local, peer));
     match exchange.poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(greeted) => {

@@ -1,4 +1,4 @@
-//! Commands for operators, beside `smt-node run`.
+//! The operators' commands other than `smt-node run`.
 //!
 //! | module | command |
 //! | --- | --- |

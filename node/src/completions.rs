@@ -20,11 +20,11 @@ impl CompletionsCommand {
     /// # Errors
     /// If standard output cannot be written.
     pub fn run(&self, mut program: Command) -> anyhow::Result<()> {
-        // The generator would panic on a closed pipe.
+        // Generate into a buffer, because the generator would panic on a closed pipe.
         let (mut script, name) = (Vec::new(), program.get_name().to_owned());
         clap_complete::generate(self.shell, &mut program, name, &mut script);
-        // For bash, the generator spells the hyphen of `smt-node` in two ways, and nothing after a
-        // subcommand would be completed.
+        // For bash, the generator encodes the hyphen of `smt-node` in two different ways, which
+        // breaks completion after a subcommand. Make them agree.
         let script = String::from_utf8(script)?.replace("smt__subcmd__node", "smt__node");
         match io::stdout().write_all(script.as_bytes()) {
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),

@@ -12,9 +12,11 @@ pub use cli::DevCommand;
 pub use network::{DevNetwork, DevOptions};
 pub use settings::DevSettings;
 
-/// The end of an error about an address with another prefix than `wanted`. It helps only on a
-/// development network, because elsewhere a converted address would invite a payment on the wrong
-/// network.
+/// Returns a hint to append to an error about an address whose prefix is not `wanted`.
+///
+/// On a development network, which may be a copy of another network, the hint gives the same
+/// address with the right prefix. On any other network the hint is empty, because it would invite
+/// the user to pay on the wrong network.
 pub(crate) fn in_a_copy(address: &smt_types::Address, wanted: smt_types::address::Hrp) -> String {
     let is_development = wanted == smt_types::address::Hrp::Dev;
     if is_development {

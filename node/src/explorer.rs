@@ -1,4 +1,4 @@
-//! `smt-node explorer`.
+//! `smt-node explorer`: writes the explorer's web page as static files.
 
 use anyhow::{Context as _, ensure};
 use clap::Args;
@@ -10,8 +10,9 @@ use std::path::PathBuf;
 
 /// Write the explorer as static files, for any web server.
 ///
-/// The page verifies what an endpoint says. That is worth more if the page does not come from that
-/// endpoint. The endpoint must have the page's origin, or `*`, in its setting rpc.allowed_origins.
+/// The page verifies the endpoint's answers, which protects visitors better if the page is not
+/// served by that endpoint. The endpoint must list the page's origin, or `*`, in its setting
+/// rpc.allowed_origins.
 #[derive(Debug, Args)]
 pub struct ExplorerCommand {
     /// The directory for the files. It must be new or empty

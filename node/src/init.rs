@@ -1,4 +1,4 @@
-//! `smt-node init`.
+//! `smt-node init`: creates a node's network identity, or permits a replica's first start.
 
 use anyhow::{Context as _, ensure};
 use clap::Args;

@@ -8,7 +8,7 @@ use smt_zk::artefacts;
 use std::path::{Path, PathBuf};
 use std::{env, io};
 
-/// A compiled circuit is in none of the directories where it could be.
+/// The error for a compiled circuit that is in none of the searched directories.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "the compiled circuit {name} is not in {searched}; install the whole archive or the Debian \
@@ -19,7 +19,8 @@ pub(crate) struct NoCircuit {
     searched: String,
 }
 
-/// The directory that has a compiled circuit: that of `--circuits`, or else the installation's.
+/// Finds the directory that holds the compiled circuit `name`. It tries `given` (from `--circuits`)
+/// first, and then the installation.
 pub(crate) fn find_circuit(given: Option<&Path>, name: &str) -> Result<PathBuf, NoCircuit> {
     let installed = prefix().join("share/smt-node/circuits");
     let folders = || given.into_iter().chain([installed.as_path()]);
@@ -32,8 +33,8 @@ pub(crate) fn find_circuit(given: Option<&Path>, name: &str) -> Result<PathBuf, 
     )
 }
 
-/// The directory for development keys, which can be made again: that of `--circuits`, or else the
-/// user's cache.
+/// Returns the directory for development keys: `given` (from `--circuits`), or else the user's
+/// cache. A cache is enough because these keys can be regenerated.
 pub(crate) fn key_folder(given: Option<&Path>) -> PathBuf {
     given.map_or_else(|| cache().join("smt-node"), Path::to_owned)
 }
@@ -50,16 +51,18 @@ fn cache() -> PathBuf {
         .unwrap_or_else(|| "/var/cache".into())
 }
 
-/// The installed program, without links. After an upgrade that is the new one, which fits the
-/// circuits beside it.
+/// Returns the path of the installed program, with symbolic links resolved. If the installation was
+/// upgraded while this process ran, the path leads to the new program. That is intended, because
+/// the circuits installed beside it are new too.
 pub(crate) fn program() -> io::Result<PathBuf> {
     let running = env::current_exe()?;
-    // Linux appends this to the name of a file that was replaced.
+    // Linux appends " (deleted)" to the path of a running program whose file has been replaced.
     let replaced = running.to_str().and_then(|name| name.strip_suffix(" (deleted)"));
     replaced.map_or_else(|| running.canonicalize(), |name| Ok(PathBuf::from(name)))
 }
 
-/// Assumes the Debian package if the system does not tell where the program is.
+/// Returns the installation's prefix. Falls back to `/usr`, the Debian package's prefix, if the
+/// program's path is unknown.
 fn prefix() -> PathBuf {
     program().unwrap_or_default().ancestors().nth(2).unwrap_or(Path::new("/usr")).to_owned()
 }

@@ -1,15 +1,15 @@
-//! `smt-node join`: `smt-node run` for somebody who has only an endpoint's URL and the genesis
+//! `smt-node join`: runs a node like `smt-node run`, given only an endpoint's URL and the genesis
 //! hash.
 //!
-//! | module | does |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`cli`] | the command: fills in the settings that are not given, and names the network in the wallet |
+//! | [`cli`] | the command: fills in missing settings, and saves the network in the wallet |
 //! | `endpoint` | fetches the genesis and the bootnodes, and verifies them |
-//! | `progress` | reports how far the node is, until it is ready |
+//! | `progress` | reports the node's progress until it is ready |
 //!
-//! The hash is all that the user trusts. The genesis must have it, and a bootnode's address must be
-//! signed by a key that the genesis or a chain of hand-overs gives a seat. So an endpoint can
-//! withhold the network, but cannot lead the node to another one.
+//! The user trusts only the hash. The genesis must match it, and a bootnode's address must be
+//! signed by a key that holds a seat according to the genesis or a chain of hand-overs. So an
+//! endpoint can keep the node from joining, but cannot lead it to another network.
 
 pub mod cli;
 mod endpoint;

@@ -14,7 +14,7 @@
 //! | [`prove`], [`light`], [`zk`] | make proofs, verify them offline, and manage their keys |
 //! | [`reference`](mod@reference) | generates the reference pages of the book |
 
-// `smt_base::output` prints, because it escapes what a terminal would obey.
+// Print only through `smt_base::output`, which escapes terminal control characters.
 #![deny(clippy::print_stdout, clippy::print_stderr)]
 
 pub mod admin;

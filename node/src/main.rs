@@ -1,4 +1,4 @@
-//! The command line: parses it, sets up logging and runs the command.
+//! The entry point, which parses the command line, sets up logging and runs the command.
 
 use clap::error::{ContextKind, ContextValue};
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
@@ -28,19 +28,20 @@ use smt_node::wallet::{ReceiptCommand, WalletCommand};
 use smt_node::zk::ZkCommand;
 use std::process::ExitCode;
 
-/// The system's allocator does not return the memory that requests have used, and takes more each
-/// time. RocksDB uses this one too.
+/// The process uses mimalloc, also for RocksDB. The system allocator does not release the memory
+/// that requests have used, so the process would keep growing.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Lets the allocator keep unused memory for five seconds instead of one. Each epoch needs again
-/// what the last one has freed, and memory from the kernel costs page faults. The allocator's own
-/// variable still counts.
+/// Lets the allocator keep unused memory for five seconds instead of one.
+///
+/// Each epoch needs the memory that the previous one has freed, and getting it back from the kernel
+/// costs page faults. `MIMALLOC_PURGE_DELAY` takes precedence if it is set.
 fn keep_unused_memory() {
     /// `mi_option_purge_delay` of `mimalloc.h`, in milliseconds. The crate has no name for it.
     const PURGE_DELAY: libmimalloc_sys::mi_option_t = 15;
     if std::env::var_os("MIMALLOC_PURGE_DELAY").is_none() {
-        // SAFETY: it sets a number, and no other thread runs yet.
+        // SAFETY: the call only sets an integer option, and no other thread is running yet.
         #[allow(unsafe_code, reason = "a function of a C library")]
         unsafe {
             libmimalloc_sys::mi_option_set(PURGE_DELAY, 5_000);
@@ -48,8 +49,8 @@ fn keep_unused_memory() {
     }
 }
 
-/// `scripts/release` adds the commit. Other builds leave it out, because each commit would make
-/// cargo compile the program again.
+/// The version that `--version` prints. Only `scripts/release` includes the commit, because
+/// otherwise every commit would make cargo recompile the program.
 const VERSION: &str = match option_env!("SMT_RELEASE") {
     Some(release) => release,
     None => concat!(env!("CARGO_PKG_VERSION"), " (built from source)"),
@@ -69,7 +70,8 @@ struct Cli {
     command: Command,
 }
 
-// A command's help is the doc comment of its type. One on a variant would replace it.
+// Each command's help text is the doc comment of its type. Do not document the variants, because
+// that would replace the help text.
 #[derive(Subcommand)]
 enum Command {
     Dev(DevCommand),
@@ -115,9 +117,11 @@ fn main() -> ExitCode {
             |layered| dev.run(layered),
         ),
         Command::Genesis(genesis) => {
-            with_logging(log, || ended(genesis.run().map(|()| ExitCode::SUCCESS)))
+            with_logging(log, || exit_code(genesis.run().map(|()| ExitCode::SUCCESS)))
         }
-        Command::Init(init) => with_logging(log, || ended(init.run().map(|()| ExitCode::SUCCESS))),
+        Command::Init(init) => {
+            with_logging(log, || exit_code(init.run().map(|()| ExitCode::SUCCESS)))
+        }
         Command::Run(run) => with_settings(
             run.settings(log),
             |settings| settings.log.clone(),
@@ -129,44 +133,49 @@ fn main() -> ExitCode {
             |layered| join.run(layered),
         ),
         Command::Faucet(faucet) => {
-            with_logging(log, || ended(faucet.run().map(|()| ExitCode::SUCCESS)))
+            with_logging(log, || exit_code(faucet.run().map(|()| ExitCode::SUCCESS)))
         }
         Command::Snapshot(snapshot) => {
-            with_logging(log, || ended(snapshot.run().map(|()| ExitCode::SUCCESS)))
+            with_logging(log, || exit_code(snapshot.run().map(|()| ExitCode::SUCCESS)))
         }
         Command::Archive(archive) => {
-            with_logging(log, || ended(archive.run().map(|()| ExitCode::SUCCESS)))
+            with_logging(log, || exit_code(archive.run().map(|()| ExitCode::SUCCESS)))
         }
-        Command::Status(status) => with_logging(log, || ended(status.run())),
-        Command::Peers(peers) => with_logging(log, || ended(peers.run())),
-        Command::Seat(seat) => with_logging(log, || ended(seat.run().map(|()| ExitCode::SUCCESS))),
+        Command::Status(status) => with_logging(log, || exit_code(status.run())),
+        Command::Peers(peers) => with_logging(log, || exit_code(peers.run())),
+        Command::Seat(seat) => {
+            with_logging(log, || exit_code(seat.run().map(|()| ExitCode::SUCCESS)))
+        }
         Command::Rules(rules) => {
-            with_logging(log, || ended(rules.run().map(|()| ExitCode::SUCCESS)))
+            with_logging(log, || exit_code(rules.run().map(|()| ExitCode::SUCCESS)))
         }
         Command::Budgets(budgets) => {
-            with_logging(log, || ended(budgets.run().map(|()| ExitCode::SUCCESS)))
+            with_logging(log, || exit_code(budgets.run().map(|()| ExitCode::SUCCESS)))
         }
-        Command::Config(config) => config.run(log).unwrap_or_else(|error| wrong(&chain(error))),
-        Command::Db(db) => with_logging(log, || ended(db.run())),
-        Command::LogLevel(level) => with_logging(log, || ended(level.run())),
-        Command::Prove(prove) => with_logging(log, || ended(prove.run())),
+        Command::Config(config) => {
+            config.run(log).unwrap_or_else(|error| usage_error(&chain(error)))
+        }
+        Command::Db(db) => with_logging(log, || exit_code(db.run())),
+        Command::LogLevel(level) => with_logging(log, || exit_code(level.run())),
+        Command::Prove(prove) => with_logging(log, || exit_code(prove.run())),
         Command::Light(light) => with_logging(log, || light.run()),
         Command::Zk(zk) => with_logging(log, || zk.run()),
         Command::Object(object) => with_logging(log, || object.run()),
         Command::Wallet(wallet) => with_logging(log, || wallet.run(create_pool)),
         Command::Receipt(receipt) => with_logging(log, || receipt.run()),
         Command::Network(network) => with_logging(log, || network.run()),
-        Command::Explorer(explorer) => ended(explorer.run().map(|()| ExitCode::SUCCESS)),
+        Command::Explorer(explorer) => exit_code(explorer.run().map(|()| ExitCode::SUCCESS)),
         Command::Completions(completions) => {
-            ended(completions.run(Cli::command()).map(|()| ExitCode::SUCCESS))
+            exit_code(completions.run(Cli::command()).map(|()| ExitCode::SUCCESS))
         }
         Command::Reference(reference) => {
-            ended(reference.run(Cli::command()).map(|()| ExitCode::SUCCESS))
+            exit_code(reference.run(Cli::command()).map(|()| ExitCode::SUCCESS))
         }
     }
 }
 
-/// An error in the command line, without a word that may be a secret in the wrong place.
+/// Removes anything that looks like a secret from a command-line error, in case the user has pasted
+/// one in the wrong place.
 fn without_secrets(mut error: clap::Error) -> clap::Error {
     for kind in [ContextKind::InvalidValue, ContextKind::InvalidArg, ContextKind::InvalidSubcommand]
     {
@@ -174,7 +183,7 @@ fn without_secrets(mut error: clap::Error) -> clap::Error {
             && unless_secret(word) != word
         {
             error.insert(kind, ContextValue::String(unless_secret(word).to_owned()));
-            // The tip would repeat it.
+            // Clap's suggestion would repeat the secret.
             error.remove(ContextKind::Suggested);
         }
     }
@@ -194,7 +203,8 @@ fn without_empty_variables(command: clap::Command) -> clap::Command {
         .fold(command, |command, name| command.mut_subcommand(name, without_empty_variables))
 }
 
-/// The log filter can also come from the settings file, so settings are read first.
+/// Sets up logging and runs a command that has layered settings. The settings are loaded first,
+/// because they can contain the log filter.
 fn with_settings<S: Settings>(
     settings: Result<Layered<S>, ConfigError>,
     filter: impl FnOnce(&S) -> String,
@@ -202,23 +212,26 @@ fn with_settings<S: Settings>(
 ) -> ExitCode {
     let layered = match settings {
         Ok(layered) => layered,
-        Err(error) => return wrong(&chain(error)),
+        Err(error) => return usage_error(&chain(error)),
     };
     let filter = filter(layered.settings());
     match logging::set_up(&filter) {
         Ok(()) => {
             warn_of_strange_variables(layered.ignored());
-            let code =
-                ended(logging::detach().map_err(anyhow::Error::new).and_then(|()| run(&layered)));
-            logging::flush();
+            let code = exit_code(
+                smt_base::stderr::detach().map_err(anyhow::Error::new).and_then(|()| run(&layered)),
+            );
+            smt_base::stderr::flush();
             code
         }
-        Err(error) => wrong(&format!("log is {filter:?} in {}: {error}", layered.origin("log"))),
+        Err(error) => {
+            usage_error(&format!("log is {filter:?} in {}: {error}", layered.origin("log")))
+        }
     }
 }
 
-/// Warns of those ignored variables that no other command reads either. `SMT_NODE` and `SMT_TEST_*`
-/// belong to the project's tests.
+/// Warns about each ignored environment variable that no other command reads either. `SMT_NODE` and
+/// `SMT_TEST_*` are exempt, because the project's tests use them.
 fn warn_of_strange_variables(ignored: &[String]) {
     fn reads(command: &clap::Command, name: &str) -> bool {
         command.get_arguments().any(|arg| arg.get_env().is_some_and(|variable| variable == name))
@@ -234,7 +247,7 @@ fn warn_of_strange_variables(ignored: &[String]) {
     }
 }
 
-fn ended(result: anyhow::Result<ExitCode>) -> ExitCode {
+fn exit_code(result: anyhow::Result<ExitCode>) -> ExitCode {
     result.unwrap_or_else(|error| {
         say(&format!("error: {error:#}"));
         ExitCode::FAILURE
@@ -246,17 +259,18 @@ fn with_logging(flag: Option<&str>, run: impl FnOnce() -> ExitCode) -> ExitCode 
     let filter = flag.or(variable.as_deref()).unwrap_or("warn");
     match logging::set_up(filter) {
         Ok(()) => run(),
-        Err(error) => wrong(&format!("--log {filter}: {error}")),
+        Err(error) => usage_error(&format!("--log {filter}: {error}")),
     }
 }
 
-/// An error with its causes.
+/// Formats an error and its causes as one line.
 fn chain(error: ConfigError) -> String {
     format!("{:#}", anyhow::Error::new(error))
 }
 
-/// Prints an error in the command line, the environment or the configuration file.
-fn wrong(text: &str) -> ExitCode {
+/// Reports a mistake in the command line, the environment or the configuration file, and returns
+/// exit code 2.
+fn usage_error(text: &str) -> ExitCode {
     say(&format!("error: {text}"));
     ExitCode::from(2)
 }

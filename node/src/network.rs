@@ -38,12 +38,12 @@ enum Action {
     List,
     /// Make a network the default
     Use {
-        /// Its name, or `local` for the development network on this machine
+        /// The network's name, or `local` for the development network on this machine
         name: NetworkName,
     },
     /// Remove a network's name and endpoints. Keys and payments stay
     Remove {
-        /// Its name
+        /// The network's name
         name: NetworkName,
     },
 }
@@ -52,8 +52,8 @@ enum Action {
 struct Add {
     /// Your name for the network
     name: NetworkName,
-    /// Its endpoints, http:// or https://. Commands begin at the first one that is ready, and go on
-    /// at the next if it fails
+    /// The network's endpoints, http:// or https://. Commands use the first one that is ready, and
+    /// switch to the next if it fails
     #[arg(value_name = "URL", required_unless_present = "genesis", value_parser = names::endpoint)]
     endpoints: Vec<String>,
     /// The genesis hash, from a source you trust
@@ -62,19 +62,19 @@ struct Add {
     /// Read the genesis from this file instead of fetching it. Works offline
     #[arg(long, value_name = "FILE")]
     genesis: Option<PathBuf>,
-    /// Make it the default
+    /// Make this network the default
     #[arg(long)]
     default: bool,
 }
 
 impl NetworkCommand {
-    /// Runs the command and prints its outcome. Blocks: not for an async context.
+    /// Runs the command and prints its outcome. This blocks, so do not call it from async code.
     #[must_use]
     pub fn run(self) -> ExitCode {
         finish(self.outcome(), self.json).into()
     }
 
-    /// Runs the command. Each one reports the networks as they are afterwards.
+    /// Runs the command, and returns the list of networks as it is afterwards.
     ///
     /// # Errors
     /// [`Failure`], with the exit code.
@@ -104,7 +104,8 @@ fn add(dir: &Path, flags: &Add) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The genesis file. Asks every endpoint, so that one of another network is refused now.
+/// Fetches the genesis file. Every endpoint is contacted, so that one that belongs to another
+/// network is rejected right away.
 fn fetch(flags: &Add) -> Result<Vec<u8>, Failure> {
     let remote = |endpoints| {
         Remote::named(flags.name.clone(), Named { genesis_hash: flags.genesis_hash, endpoints })
@@ -130,7 +131,7 @@ fn list(dir: &Path) -> Result<Report, Failure> {
     let title = |name: &NetworkName| format!("{} {name}", if *name == default { '*' } else { ' ' });
     let (mut lines, mut networks) = (Vec::new(), Vec::new());
     for (name, Named { genesis_hash, endpoints }) in names.iter() {
-        // `wallet forget` may have set the genesis aside.
+        // The genesis may be missing, because `wallet forget` sets it aside.
         let network = Network::by_hash(dir, *genesis_hash).ok();
         let (kind, number) =
             network.map(|network| (network.genesis().kind().as_str(), network.id().0)).unzip();

@@ -17,7 +17,7 @@
 //! | `publish` | uploads programs, creates and upgrades objects |
 //! | `pool` | creates and seals a shielded pool for the wallet |
 //! | `preview` | what an upgrade or a removal would delete |
-//! | `look`, `entries` | `watch`, `logs`, `replay` and `state`; what the entries of a state mean |
+//! | `inspect`, `entries` | `watch`, `logs`, `replay` and `state`; what the entries of a state mean |
 //! | `client` | writes clients in TypeScript, Python and Rust |
 //! | `dev` | compiles, upgrades and serves a page while a program is written |
 
@@ -29,7 +29,7 @@ mod dev;
 mod entries;
 mod files;
 mod gas;
-mod look;
+mod inspect;
 mod new;
 mod operate;
 mod ownership;
@@ -60,7 +60,7 @@ use std::io::Read as _;
 use std::process::ExitCode;
 
 impl ObjectCommand {
-    /// Runs the command and prints its outcome. Blocks: not for an async context.
+    /// Runs the command and prints its outcome. This blocks, so do not call it from async code.
     #[must_use]
     pub fn run(self) -> ExitCode {
         let as_json = self.common.json;
@@ -71,7 +71,8 @@ impl ObjectCommand {
 fn run(command: ObjectCommand) -> Result<Report, Failure> {
     let ObjectCommand { common: Common { mut choice, rpc, json }, action } = command;
     if matches!(action, Action::Dev(_)) {
-        // Each save costs an upgrade, so it uses a shared network only on request.
+        // `object dev` upgrades the object whenever a source file is saved, which can cost money.
+        // So it uses the local network unless the user names another.
         choice.network.get_or_insert_with(NetworkName::local);
     }
     let session = || Session::open(choice.remote(rpc.clone())?, &choice);
@@ -104,7 +105,8 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
                 }
                 key(&session, &flags.signer)
             };
-            // Only its owner sees an object's errors. Everything else needs no key.
+            // On a closed network, only the owner sees an object's errors, so try to log in. The
+            // rest of the output needs no key.
             if session.info.closed
                 && flags.holder.is_some()
                 && let Err(failure) = existing_key()
@@ -143,17 +145,17 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
             call::run(&session, &flags, || key(&session, &flags.signer))
         }
         Action::Watch(flags) => {
-            session()?.reading(&flags.signer, |session| look::watch(session, &flags, json))
+            session()?.reading(&flags.signer, |session| inspect::watch(session, &flags, json))
         }
         Action::Logs(flags) => {
-            session()?.reading(&flags.signer, |session| look::logs(session, &flags, json))
+            session()?.reading(&flags.signer, |session| inspect::logs(session, &flags, json))
         }
         Action::Client(flags) => client::run(&flags, session),
         Action::State(flags) => {
-            session()?.reading(&flags.signer, |session| look::state(session, &flags, json))
+            session()?.reading(&flags.signer, |session| inspect::state(session, &flags, json))
         }
         Action::Replay(flags) => {
-            session()?.reading(&flags.signer, |session| look::replay(session, &flags))
+            session()?.reading(&flags.signer, |session| inspect::replay(session, &flags))
         }
     }
 }

@@ -1,5 +1,5 @@
-//! `smt-node reference DIR`: generates the pages of `docs/reference`, or the manual, from the code.
-//! [`rpc`] has those about JSON-RPC.
+//! `smt-node reference DIR`: generates the pages of `docs/reference`, or the manual pages, from the
+//! code. [`rpc`] generates the pages about JSON-RPC.
 
 pub mod rpc;
 
@@ -58,8 +58,8 @@ fn commands(program: Command) -> String {
         .show_table_of_contents(false)
         .show_footer(false);
     let page = clap_markdown::help_markdown_command_custom(&with_variables(program), &options);
-    // As headings, "Options" and the like would crowd the page's outline. And `clap_markdown`
-    // ignores `require_equals`.
+    // Turn headings such as "Options" into plain text, so that they do not crowd the page's
+    // outline. Also correct a flag's syntax, because `clap_markdown` ignores `require_equals`.
     page.replace("###### ", "").replace("--exact-ports <BOOL>", "--exact-ports[=<BOOL>]")
 }
 
@@ -93,8 +93,8 @@ fn settings() -> String {
     )
 }
 
-/// The settings directly below `prefix`. Their meanings are the doc comments of the fields in
-/// `source`.
+/// Renders a table of the settings directly below `prefix`. Each setting's meaning is the doc
+/// comment of its field in the Rust code `source`.
 fn table<S: Settings>(prefix: &str, source: &str) -> String {
     let rows = flat(&S::default()).into_iter().filter_map(|(key, default)| {
         let field = key.strip_prefix(prefix).filter(|field| !field.contains('.'))?;

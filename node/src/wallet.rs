@@ -3,5 +3,6 @@
 pub mod choice;
 pub mod cli;
 pub mod commands;
+mod input;
 
 pub use cli::{ReceiptCommand, WalletCommand};

@@ -1,4 +1,9 @@
-//! The second half of an update, from the leaves up: sums and hashes. See `update.rs`.
+//! The second half of a batch update, which recomputes sums and hashes from the leaves up.
+//! `update.rs` describes the whole algorithm.
+//!
+//! A *partition* is a subtree that is updated on its own, and a *cell* is a leaf or an inner node
+//! in memory. A *slot* is a position in the trie. An *item* is a slot that the batch has reached on
+//! its way down.
 
 #![allow(
     clippy::indexing_slicing,
@@ -8,7 +13,7 @@
               2^32 items"
 )]
 
-use crate::cell::{Named, Ref};
+use crate::cell::{Ref, Target};
 use crate::levels::{Levels, short_skip};
 use crate::partition::{Partition, PartitionRoot};
 use crate::past::Moments;
@@ -16,12 +21,14 @@ use crate::update::{Buffers, Item};
 use smt_trie_proof::{Block, EMPTY_HASH, Hash, hash_blocks, inner_block};
 
 impl Partition {
-    /// Finishes some items of one level: shape, sums and hashes, handed to the items above.
+    /// Finishes the items `here`, which belong to one level. Updates their sums, collapses nodes
+    /// that are left with fewer than two children, and hashes the results together. Then stores
+    /// each result in its parent in `above`, or as the partition's root if there is no level above.
     pub(crate) fn ascend(&mut self, above: &mut [Item], here: &mut [Item], buffers: &mut Buffers) {
         let Buffers { blocks, hashes } = buffers;
         blocks.clear();
         for item in here.iter_mut() {
-            if let Named::Node(number) = item.at.named() {
+            if let Target::Node(number) = item.at.target() {
                 let node = self.nodes.get_mut(number);
                 node.sum = node.sum.wrapping_add(item.delta);
                 if node.children_count() >= 2 {
@@ -30,7 +37,9 @@ impl Partition {
                         continue;
                     }
                 } else {
-                    // A node with one child would make the root depend on history.
+                    // The node has fewer than two children left, so replace it by its only child,
+                    // or by nothing. A trie built afresh would not have this node, and the root
+                    // must depend only on the content.
                     item.at = node
                         .children
                         .into_iter()
@@ -57,7 +66,7 @@ impl Partition {
                 continue;
             };
             parent.delta = parent.delta.wrapping_add(item.delta);
-            if let Named::Node(number) = parent.at.named() {
+            if let Target::Node(number) = parent.at.target() {
                 let node = self.nodes.get_mut(number);
                 node.hashes[usize::from(item.turn)] = hash;
                 node.children[usize::from(item.turn)] = item.at;
@@ -65,15 +74,16 @@ impl Partition {
         }
     }
 
-    /// The preimage of what stands at `at`, in a slot at depth `slot`.
+    /// Returns the hash preimage of the cell `at` for a slot at depth `slot`, or `None` if the slot
+    /// is empty.
     fn block(&self, at: Ref, slot: u8) -> Option<Block> {
-        match at.named() {
-            Named::Nothing => None,
-            Named::Leaf(number) => {
+        match at.target() {
+            Target::Nothing => None,
+            Target::Leaf(number) => {
                 let leaf = self.leaves.get(number);
                 Some(leaf.block(slot, &leaf.content(&self.long)))
             }
-            Named::Node(number) => {
+            Target::Node(number) => {
                 let node = self.nodes.get(number);
                 let levels = Levels::new(node, slot, || self.path_below(node, Moments::NOW));
                 Some(levels.top().block())
@@ -81,6 +91,7 @@ impl Partition {
         }
     }
 
+    /// Records the finished topmost `item`, whose hash is `hash`, as the partition's root.
     fn set_root(&mut self, item: &Item, hash: Hash) {
         let PartitionRoot { sum, len, .. } = self.root;
         self.root = PartitionRoot {

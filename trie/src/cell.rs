@@ -1,7 +1,11 @@
-//! Leaves and inner nodes in memory, and references to them.
+//! The in-memory form of leaves and inner nodes, called *cells*, and references to them.
 //!
-//! A cell does not know its slot's depth: who walks the trie knows it from the node above. So a
-//! node that only moves up or down (a neighbour came or went) keeps its cell.
+//! A key's *head* is the first 40 trits (base-3 digits) of its path, as one number. A *slot* is a
+//! position in the trie.
+//!
+//! Adding or removing a key can move a neighbouring node to a slot at another depth. The node's
+//! cell need not change for that, because it does not store its depth. A traversal derives the
+//! depth from the node above.
 
 #![allow(
     clippy::indexing_slicing,
@@ -25,15 +29,16 @@ pub(crate) const POWERS: [u64; LEADING_TRITS as usize + 1] = {
     powers
 };
 
-/// Numbers that share their first `depth` trits (at most 40) with a given one: so many.
+/// Returns how many heads share a given prefix of `depth` trits. `depth` is at most 40.
 #[inline]
 pub(crate) fn span(depth: u8) -> u64 {
     POWERS[usize::from(LEADING_TRITS - depth)]
 }
 
-/// Leading trits two heads share.
+/// Returns the number of leading trits that two heads share.
 pub(crate) fn common_head(a: u64, b: u64) -> u8 {
-    // Sharing `d` trits is monotone in `d`: find the first that differs.
+    // Binary search for the length of the common prefix. This works because heads that share `d`
+    // trits also share every shorter prefix.
     let (mut shared, mut apart) = (0, LEADING_TRITS + 1);
     while apart - shared > 1 {
         let middle = u8::midpoint(shared, apart);
@@ -42,14 +47,15 @@ pub(crate) fn common_head(a: u64, b: u64) -> u8 {
     shared
 }
 
-/// Trit `branch`, below 40, of a head.
+/// Returns the trit of `head` at index `branch`, which must be below 40.
 #[inline]
 pub(crate) fn trit_of_head(head: u64, branch: u8) -> usize {
-    // At most 2.
+    // The remainder is at most 2, so the cast is lossless.
     (head / span(branch + 1) % 3) as usize
 }
 
-/// Says when a cell last changed, and where what it was before is kept; see `past.rs`.
+/// A 24-bit position in the log of old cell contents. It tells when a cell last changed, and where
+/// its previous content is kept. See `past.rs`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Pod, Zeroable)]
 #[repr(transparent)]
 pub(crate) struct Stamp([u8; 3]);
@@ -57,7 +63,7 @@ pub(crate) struct Stamp([u8; 3]);
 impl Stamp {
     pub(crate) const MAX: u32 = (1 << 24) - 1;
 
-    /// Of a number that is at most [`Self::MAX`].
+    /// Creates a stamp from `number`, which must be at most [`Self::MAX`].
     #[inline]
     pub(crate) fn new(number: u32) -> Self {
         let [a, b, c, _] = number.to_le_bytes();
@@ -71,14 +77,14 @@ impl Stamp {
     }
 }
 
-/// Names a cell: nothing, a leaf, or an inner node.
+/// A reference to a leaf, to an inner node, or to nothing, packed into 32 bits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Pod, Zeroable)]
 #[repr(transparent)]
 pub(crate) struct Ref(u32);
 
-/// What a [`Ref`] names, by its number in the slab of its kind.
+/// An unpacked [`Ref`]. The number is the cell's index in the slab of its kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Named {
+pub(crate) enum Target {
     Nothing,
     Leaf(u32),
     Node(u32),
@@ -99,11 +105,11 @@ impl Ref {
     }
 
     #[inline]
-    pub(crate) fn named(self) -> Named {
+    pub(crate) fn target(self) -> Target {
         match self.0 {
-            0 => Named::Nothing,
-            leaf if leaf & Self::LEAF != 0 => Named::Leaf(leaf & !Self::LEAF),
-            node => Named::Node(node),
+            0 => Target::Nothing,
+            leaf if leaf & Self::LEAF != 0 => Target::Leaf(leaf & !Self::LEAF),
+            node => Target::Node(node),
         }
     }
 
@@ -113,30 +119,33 @@ impl Ref {
     }
 }
 
-/// An inner node of any skip; two or three children once an update is over.
+/// An inner node. Unlike a hashed node, it can skip a common prefix of any length. It has two or
+/// three children, except during an update.
 #[derive(Clone, Copy, Debug, Pod, Zeroable)]
 #[repr(C, align(128))]
 pub(crate) struct NodeCell {
     /// The children's hashes; [`smt_trie_proof::EMPTY_HASH`] where there is none.
     pub(crate) hashes: [Hash; 3],
     pub(crate) children: [Ref; 3],
-    /// Trit at which the keys part.
+    /// The index of the trit on which the node branches.
     pub(crate) branch: u8,
     pub(crate) stamp: Stamp,
-    /// The first 40 trits of all keys below as far as they agree, zero from `branch` on.
+    /// The prefix that all keys below share, as a head. Its trits from `branch` on are zero.
     pub(crate) head: u64,
-    /// Of all leaves below.
+    /// The sum of all leaves below.
     pub(crate) sum: u64,
 }
 
 impl NodeCell {
-    /// A node without children yet. `head` is that of any key below.
+    /// Creates a node without children that branches on trit `branch`. `head` is the head of any
+    /// key below it.
     pub(crate) fn new(branch: u8, head: u64, sum: u64) -> Self {
         let rest = if branch < LEADING_TRITS { head % span(branch) } else { 0 };
         Self { branch, head: head - rest, sum, ..Self::zeroed() }
     }
 
-    /// Whether the prefix before `branch` is all in `head`.
+    /// Whether the node branches within the first 40 trits. If so, a key's head is enough to choose
+    /// the child, and its full path is not needed.
     #[inline]
     pub(crate) fn is_shallow(&self) -> bool {
         self.branch < LEADING_TRITS
@@ -148,13 +157,13 @@ impl NodeCell {
         self.children.iter().filter(|child| !child.is_nothing()).count()
     }
 
-    /// Numbers of child slots in use.
+    /// Iterates over the indices of the non-empty children.
     pub(crate) fn turns(&self) -> impl Iterator<Item = usize> + '_ {
         (0..3).filter(|&turn| !self.children[turn].is_nothing())
     }
 }
 
-/// Longest value that a leaf's cell holds itself.
+/// The greatest size of a value that is stored in the leaf's cell itself, in bytes.
 const SHORT_MAX: usize = 16;
 
 /// A leaf: one cache line.
@@ -162,7 +171,8 @@ const SHORT_MAX: usize = 16;
 #[repr(C, align(64))]
 pub(crate) struct LeafCell {
     pub(crate) key: Key,
-    /// A short value, or the number of a long one; then zeros.
+    /// The value itself if it is short, and otherwise its number in the partition's `Values`. The
+    /// rest is zeros.
     value: [u8; SHORT_MAX],
     pub(crate) sum: u64,
     /// Length of the value in bytes.
@@ -172,7 +182,7 @@ pub(crate) struct LeafCell {
 }
 
 impl LeafCell {
-    /// A long value is put into `long`.
+    /// Creates a leaf. A value that does not fit the cell is stored in `long`.
     #[inline]
     pub(crate) fn new(key: Key, value: &[u8], sum: u64, stamp: Stamp, long: &mut Values) -> Self {
         let value_len = u16::try_from(value.len())
@@ -185,7 +195,7 @@ impl LeafCell {
         Self { key, value, sum, value_len, stamp, ..Self::zeroed() }
     }
 
-    /// Where its value is kept, if that is long.
+    /// Returns the reference to the leaf's value if that is stored outside the cell.
     #[inline]
     pub(crate) fn long(&self) -> Option<ValueRef> {
         let ([a, b, c, d, ..], len) = (self.value, self.value_len);
@@ -198,13 +208,13 @@ impl LeafCell {
         self.long().map_or_else(|| &self.value[..self.value_len.into()], |at| long.get(at))
     }
 
-    /// Its value as it is hashed.
+    /// Returns the leaf's value in the form in which it is hashed.
     #[inline]
     pub(crate) fn content(&self, long: &Values) -> Content {
         self.long().map_or_else(|| padded(&self.value), |at| smt_trie_proof::content(long.get(at)))
     }
 
-    /// The preimage of its hash in a slot at depth `slot`.
+    /// Returns the preimage of the leaf's hash for a slot at depth `slot`.
     #[inline]
     pub(crate) fn block(&self, slot: u8, content: &Content) -> Block {
         leaf_block(slot, &self.key, content, self.value_len, self.sum)

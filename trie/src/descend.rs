@@ -1,4 +1,11 @@
-//! The first half of an update, from the root down: it changes the structure. See `update.rs`.
+//! The first half of a batch update, which changes the trie's structure from the root down.
+//! `update.rs` describes the whole algorithm.
+//!
+//! - A *slot* is a position in the trie.
+//! - An *item* is a slot together with the sorted changes that fall below it.
+//! - A key's *head* is the first 40 trits (base-3 digits) of its path, as one number.
+//! - A node's *branch* is the index of the trit that selects its child, and that trit's value is
+//!   the *turn*.
 
 #![allow(
     clippy::indexing_slicing,
@@ -8,23 +15,27 @@
               2^32 items"
 )]
 
-use crate::cell::{Named, NodeCell, Ref, common_head, span, trit_of_head};
+use crate::cell::{NodeCell, Ref, Target, common_head, span, trit_of_head};
 use crate::partition::{Partition, turn};
 use crate::past::Moments;
 use crate::update::{Batch, Change, Item};
 use smt_trie_proof::{Key, KeyPath, LEADING_TRITS, leading_trits};
 
-/// How the changes of a slot part among the children of its node.
+/// How the changes of a slot are divided among the children of its node.
 struct Fork {
     children: [Ref; 3],
-    /// Trit at which they part.
+    /// The index of the trit on which the node branches.
     branch: u8,
-    /// Where the changes for child 1 and for child 2 begin.
+    /// The offsets, within the slot's changes, at which those for child 1 and for child 2 begin.
     parts: [usize; 2],
 }
 
 impl Partition {
-    /// Makes the structure of one slot and hands its changes down to `next`.
+    /// Updates the structure of the slot `item`, and appends an item to `next` for each child that
+    /// needs work. `index` is the position of `item` in its own level.
+    ///
+    /// Two common cases take a fast path: all changes fall below an existing node, or a single
+    /// change hits an existing leaf.
     #[inline]
     pub(crate) fn descend<B: Batch + ?Sized>(
         &mut self,
@@ -36,38 +47,40 @@ impl Partition {
     ) {
         let here = &changes[item.range()];
         let (Some(first), Some(last)) = (here.first(), here.last()) else {
-            // Only moved to another depth.
+            // An item without changes is for a subtree that has moved down below a new node. Its
+            // structure stays the same, and it only needs hashing again on the way up.
             return;
         };
-        match item.at.named() {
-            Named::Node(number) => {
+        match item.at.target() {
+            Target::Node(number) => {
                 let node = self.nodes.get(number);
                 if node.is_shallow()
                     && first.head >= node.head
                     && last.head - node.head < span(node.branch)
                 {
-                    let number = self.own_node(number);
+                    let number = self.make_node_writable(number);
                     item.at = Ref::node(number);
                     let node = self.nodes.get(number);
-                    let parts = cut(here, node.head, node.branch);
+                    let parts = split_changes(here, node.head, node.branch);
                     let fork = Fork { children: node.children, branch: node.branch, parts };
-                    self.hand_down(item, index, &fork, next);
+                    self.push_children(item, index, &fork, next);
                     return;
                 }
             }
-            Named::Leaf(number) => {
+            Target::Leaf(number) => {
                 if here.len() == 1 && *batch.key(first.position) == self.leaves.get(number).key {
                     self.change_leaf(item, number, batch.leaf(first.position));
                     return;
                 }
             }
-            Named::Nothing => {}
+            Target::Nothing => {}
         }
         self.reshape(item, index, changes, batch, next);
     }
 
-    /// Adds a child slot to `next` for each part of an item's changes that is not empty.
-    fn hand_down(&self, item: &Item, index: u32, fork: &Fork, next: &mut Vec<Item>) {
+    /// Appends an item to `next` for each child in `fork` that gets some of the changes of `item`.
+    /// `index` is the position of `item` in its own level.
+    fn push_children(&self, item: &Item, index: u32, fork: &Fork, next: &mut Vec<Item>) {
         let &Fork { children, branch, parts } = fork;
         let bounds = [item.from, item.from + parts[0] as u32, item.from + parts[1] as u32, item.to];
         for turn in 0..3 {
@@ -87,7 +100,8 @@ impl Partition {
         }
     }
 
-    /// Puts or removes the one leaf of a slot.
+    /// Gives the existing leaf `number` in the slot `item` a new value and sum, or removes it if
+    /// `leaf` is `None`.
     fn change_leaf(&mut self, item: &mut Item, number: u32, leaf: Option<(&[u8], u64)>) {
         match leaf {
             Some((value, sum)) => {
@@ -104,8 +118,12 @@ impl Partition {
         }
     }
 
-    /// The general case: empty slots, leaves among other keys, skips that changes part from, deep
-    /// nodes.
+    /// Handles the cases that `descend` has no fast path for:
+    ///
+    /// - the slot is empty;
+    /// - the slot has a leaf, and the changes include other keys;
+    /// - the slot has an inner node, and some changed key does not share the node's prefix;
+    /// - the slot has an inner node that branches beyond the first 40 trits.
     fn reshape<B: Batch + ?Sized>(
         &mut self,
         item: &mut Item,
@@ -114,9 +132,10 @@ impl Partition {
         batch: &B,
         next: &mut Vec<Item>,
     ) {
-        // Removals of what cannot be here fall away first, so that they copy and shape nothing.
+        // First discard removals of keys that cannot be in this slot. They change nothing, but the
+        // code below would copy or create nodes for them.
         let here = &mut changes[item.range()];
-        let kept = keep(here, |change| {
+        let kept = retain_changes(here, |change| {
             batch.leaf(change.position).is_some()
                 || self.may_hold(item.at, change, batch.key(change.position))
         });
@@ -125,8 +144,8 @@ impl Partition {
         let [first, ends @ ..] = here else { return };
         let last = ends.last().unwrap_or(first);
         let shared = |change: &Change| self.shared(item.at, change, batch.key(change.position));
-        let (branch, pending) = match item.at.named() {
-            Named::Nothing => {
+        let (branch, pending) = match item.at.target() {
+            Target::Nothing => {
                 if here.len() == 1 {
                     if let Some((value, sum)) = batch.leaf(first.position) {
                         item.at = Ref::leaf(self.new_leaf(batch.key(first.position), value, sum));
@@ -135,32 +154,35 @@ impl Partition {
                     }
                     return;
                 }
-                (common(first, last, batch), 0)
+                (common_trits_of(first, last, batch), 0)
             }
-            Named::Leaf(number) => {
+            Target::Leaf(number) => {
                 if here.len() == 1 && *batch.key(first.position) == self.leaves.get(number).key {
                     return self.change_leaf(item, number, batch.leaf(first.position));
                 }
                 (shared(first).min(shared(last)), self.leaves.get(number).sum)
             }
-            Named::Node(number) => {
+            Target::Node(number) => {
                 let node = self.nodes.get(number);
                 let branch = shared(first).min(shared(last));
                 if branch >= node.branch {
-                    let number = self.own_node(number);
+                    let number = self.make_node_writable(number);
                     item.at = Ref::node(number);
                     let node = self.nodes.get(number);
-                    let parts = cut_any(here, node.head, node.branch, batch);
+                    let parts = split_changes_deep(here, node.head, node.branch, batch);
                     let fork = Fork { children: node.children, branch: node.branch, parts };
-                    return self.hand_down(item, index, &fork, next);
+                    return self.push_children(item, index, &fork, next);
                 }
                 (branch, node.sum)
             }
         };
-        // Keys part above what stood here: it becomes one of the children of a new node.
+        // The keys diverge before the prefix of the slot's old content ends. So insert a new node
+        // where they diverge, and make the old content one of its children. That child is now
+        // deeper, and its hash depends on its depth. So it needs an item even if no change falls
+        // below it.
         let old = item.at;
         let node = NodeCell::new(branch, first.head, pending);
-        let parts = cut_any(here, node.head, branch, batch);
+        let parts = split_changes_deep(here, node.head, branch, batch);
         let mut children = [Ref::NOTHING; 3];
         if let Some(turn) = self.turn_of(old, branch) {
             children[turn] = old;
@@ -179,49 +201,52 @@ impl Partition {
                 next.push(moved);
             }
         }
-        self.hand_down(item, index, &Fork { children, branch, parts }, next);
+        self.push_children(item, index, &Fork { children, branch, parts }, next);
         item.at = Ref::node(self.new_node(node));
     }
 
-    /// Whether a key may be in a slot where `at` stands.
+    /// Whether `key` can be in the subtree `at`: it is the key of that leaf, or shares the prefix
+    /// of that node. `change` supplies the key's head.
     fn may_hold(&self, at: Ref, change: &Change, key: &Key) -> bool {
-        match at.named() {
-            Named::Nothing => false,
-            Named::Leaf(leaf) => self.leaves.get(leaf).key == *key,
-            Named::Node(node) => self.shared(at, change, key) >= self.nodes.get(node).branch,
+        match at.target() {
+            Target::Nothing => false,
+            Target::Leaf(leaf) => self.leaves.get(leaf).key == *key,
+            Target::Node(node) => self.shared(at, change, key) >= self.nodes.get(node).branch,
         }
     }
 
-    /// How many leading trits a change shares with all keys below `at`, up to the branch of a node.
+    /// Returns how many leading trits `key` shares with all keys in the subtree `at`. For an inner
+    /// node, this is at most its branch. `change` supplies the key's head.
     fn shared(&self, at: Ref, change: &Change, key: &Key) -> u8 {
-        let (head, branch) = match at.named() {
-            Named::Nothing => return 0,
-            Named::Leaf(leaf) => {
+        let (head, branch) = match at.target() {
+            Target::Nothing => return 0,
+            Target::Leaf(leaf) => {
                 (leading_trits(&self.leaves.get(leaf).key), smt_trie_proof::PATH_TRITS)
             }
-            Named::Node(node) => (self.nodes.get(node).head, self.nodes.get(node).branch),
+            Target::Node(node) => (self.nodes.get(node).head, self.nodes.get(node).branch),
         };
         let shared = common_head(head, change.head);
         if shared < LEADING_TRITS || branch <= LEADING_TRITS {
             return shared.min(branch);
         }
-        let path = match at.named() {
-            Named::Leaf(leaf) => KeyPath::new(&self.leaves.get(leaf).key),
-            Named::Node(node) => self.path_below(self.nodes.get(node), Moments::NOW),
-            Named::Nothing => return 0,
+        let path = match at.target() {
+            Target::Leaf(leaf) => KeyPath::new(&self.leaves.get(leaf).key),
+            Target::Node(node) => self.path_below(self.nodes.get(node), Moments::NOW),
+            Target::Nothing => return 0,
         };
         path.common_trits(&KeyPath::new(key)).min(branch)
     }
 
-    /// Which child of a new node that branches at `branch` what stands at `at` becomes.
+    /// Returns which child the subtree `at` becomes in a new parent that branches on trit `branch`,
+    /// or `None` if the subtree is empty.
     fn turn_of(&self, at: Ref, branch: u8) -> Option<usize> {
-        match at.named() {
-            Named::Nothing => None,
-            Named::Leaf(leaf) => {
+        match at.target() {
+            Target::Nothing => None,
+            Target::Leaf(leaf) => {
                 let key = &self.leaves.get(leaf).key;
                 Some(turn(key, leading_trits(key), branch))
             }
-            Named::Node(node) => {
+            Target::Node(node) => {
                 let node = self.nodes.get(node);
                 if branch < LEADING_TRITS {
                     Some(trit_of_head(node.head, branch))
@@ -233,8 +258,8 @@ impl Partition {
     }
 }
 
-/// Moves the changes to keep to the front, in order, and returns how many they are.
-fn keep(changes: &mut [Change], mut wanted: impl FnMut(&Change) -> bool) -> usize {
+/// Moves the changes that are `wanted` to the front, keeping their order, and returns their number.
+fn retain_changes(changes: &mut [Change], mut wanted: impl FnMut(&Change) -> bool) -> usize {
     let mut kept = 0;
     for index in 0..changes.len() {
         if wanted(&changes[index]) {
@@ -245,17 +270,19 @@ fn keep(changes: &mut [Change], mut wanted: impl FnMut(&Change) -> bool) -> usiz
     kept
 }
 
-/// Leading trits two different keys share.
-fn common<B: Batch + ?Sized>(a: &Change, b: &Change, batch: &B) -> u8 {
+/// Returns the number of leading trits that the keys of two different changes share.
+fn common_trits_of<B: Batch + ?Sized>(a: &Change, b: &Change, batch: &B) -> u8 {
     if a.head != b.head {
         return common_head(a.head, b.head);
     }
     KeyPath::new(batch.key(a.position)).common_trits(&KeyPath::new(batch.key(b.position)))
 }
 
-/// Where changes that all start with the `branch` trits of `head` part at trit `branch`, below 40.
+/// Splits sorted `changes` among the three children of a node, and returns the offsets at which
+/// those for child 1 and for child 2 begin. `head` is the node's prefix, which all changes must
+/// share, and `branch` must be below 40.
 #[inline]
-fn cut(changes: &[Change], head: u64, branch: u8) -> [usize; 2] {
+fn split_changes(changes: &[Change], head: u64, branch: u8) -> [usize; 2] {
     let third = span(branch + 1);
     if let [only] = changes {
         let offset = only.head - head;
@@ -266,10 +293,16 @@ fn cut(changes: &[Change], head: u64, branch: u8) -> [usize; 2] {
     [one, two]
 }
 
-/// As [`cut`], for any branch.
-fn cut_any<B: Batch + ?Sized>(changes: &[Change], head: u64, branch: u8, batch: &B) -> [usize; 2] {
+/// Splits sorted `changes` among three children like [`split_changes`], but also handles a `branch`
+/// of 40 or more, by computing the keys' full paths.
+fn split_changes_deep<B: Batch + ?Sized>(
+    changes: &[Change],
+    head: u64,
+    branch: u8,
+    batch: &B,
+) -> [usize; 2] {
     if branch < LEADING_TRITS {
-        return cut(changes, head, branch);
+        return split_changes(changes, head, branch);
     }
     let upto = |trit| {
         changes

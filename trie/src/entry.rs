@@ -1,15 +1,15 @@
-//! What a key maps to, as updates take it and as reads return it.
+//! The value and sum that a key maps to, in the forms that updates take and reads return.
 
-/// What a key is to map to.
+/// The value and sum that an update stores under a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Leaf<V = Vec<u8>> {
-    /// At most [`crate::VALUE_BYTES_MAX`] bytes.
+    /// The value, which has at most [`crate::VALUE_BYTES_MAX`] bytes.
     pub value: V,
     /// The leaf's share of the root's sum.
     pub sum: u64,
 }
 
-/// What a key maps to.
+/// The value and sum that a read finds under a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Entry<'a> {
     /// The value.

@@ -2,7 +2,7 @@
 
 use smt_trie_proof::{Key, VALUE_BYTES_MAX};
 
-/// Why a batch was refused; the trie is as before.
+/// Why a batch was refused. The trie is unchanged.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum UpdateError {
@@ -17,7 +17,7 @@ pub enum UpdateError {
     ValueTooLong {
         /// The key of the value.
         key: Key,
-        /// Its length in bytes.
+        /// The value's length, in bytes.
         got: usize,
     },
     /// A key does not share the first root-depth trits with the other keys of batch and trie.
@@ -25,7 +25,7 @@ pub enum UpdateError {
     ForeignKey {
         /// The key.
         key: Key,
-        /// Trits it shares.
+        /// The number of leading trits that the key shares with the others.
         got: u8,
         /// The trie's root depth.
         want: u8,

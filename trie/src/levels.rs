@@ -1,22 +1,26 @@
-//! Converts a node in memory to the one or two nodes of the hash format.
+//! Converts an inner node's cell in memory to the one or two nodes that are hashed for it.
+//!
+//! A node's *skip* is the run of trits between its *slot* (its position in the trie) and the trit
+//! on which it branches. A cell can skip any number of trits, but a hashed node holds at most 105.
+//! A longer skip is hashed as a *chain*: a node with one child, above the node that branches.
 
 use crate::cell::NodeCell;
 use smt_trie_proof::{
     EMPTY_HASH, Hash, InnerNode, KeyPath, LEADING_TRITS, SKIP_TRITS_MAX, Skip, block_hash,
 };
 
-/// An inner node as the hash format has it: for a long skip, two nodes.
+/// An inner node in the form in which it is hashed, which is two nodes if its skip is long.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Levels {
-    /// The one-child node above `last`, where the skip does not fit `last` alone.
+    /// The node with one child above `last`, if the skip is too long for `last` alone.
     pub(crate) chain: Option<InnerNode>,
-    /// The node at which the keys part.
+    /// The node that branches.
     pub(crate) last: InnerNode,
 }
 
 impl Levels {
-    /// The node of `cell` in a slot at depth `slot`. `path` is that of any key below; it is asked
-    /// for only where the cell does not hold enough of it.
+    /// Converts `cell` for a slot at depth `slot`. `path` must return the path of any key below the
+    /// cell. It is called only if the skip reaches beyond the 40 trits that the cell stores.
     pub(crate) fn new(cell: &NodeCell, slot: u8, path: impl FnOnce() -> KeyPath) -> Self {
         let len = cell.branch.saturating_sub(slot);
         let node = |slot, skip, children| InnerNode { slot, skip, sum: cell.sum, children };
@@ -38,13 +42,14 @@ impl Levels {
         Self { chain: Some(node(slot, Skip::of_path(&path, slot, SKIP_TRITS_MAX), only)), last }
     }
 
-    /// The node that stands in the slot.
+    /// Returns the upper node, whose hash is the slot's hash.
     pub(crate) fn top(&self) -> &InnerNode {
         self.chain.as_ref().unwrap_or(&self.last)
     }
 }
 
-/// The skip of the last `len` trits before the branch, if the cell holds them.
+/// Returns the skip that consists of the `len` trits before the cell's branch. Returns `None` if
+/// they reach beyond the 40 trits that the cell stores.
 #[inline]
 pub(crate) fn short_skip(cell: &NodeCell, len: u8) -> Option<Skip> {
     match len {

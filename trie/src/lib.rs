@@ -1,25 +1,25 @@
-//! Ternary, path-compressed Merkle *sum* trie over BLAKE3.
+//! A ternary, path-compressed Merkle *sum* trie over BLAKE3.
 //!
 //! A [`Trie`] maps 32-byte keys to a value (0 to [`VALUE_BYTES_MAX`] bytes) and a sum (u64). Its
-//! [`Root`] commits to all of it, the total of the sums included, and is a function of the key set
-//! alone: neither the order nor the batching of updates shows in it, nor the layout in memory.
-//! [`Trie::prove`] answers a key with a [`Proof`] of inclusion or absence;
-//! [`Trie::prove_sums`] lets anyone recheck additions.
+//! [`Root`] commits to all entries and to the total of their sums. The root depends only on the
+//! content, and not on the order or batching of updates, or on the layout in memory.
+//! [`Trie::prove`] builds a [`Proof`] of a key's inclusion or absence, and [`Trie::prove_sums`]
+//! lets anyone check the additions.
 //!
-//! The format (paths, nodes, hashes, proofs) and everything a verifier needs are the crate
-//! `smt-trie-proof`, which works without std and is re-exported here.
+//! The crate `smt-trie-proof` defines the format (paths, nodes, hashes and proofs) and has
+//! everything that a verifier needs. It works without std, and is re-exported here.
 //!
 //! # In memory
 //!
-//! Keys are parted by their first trits into partitions, each with arenas of its own: cells of 128
-//! bytes for inner nodes and of 64 for leaves, named by 32-bit numbers. A batch is sorted once and
-//! goes through each partition level by level: down, with the cells of the next level prefetched,
-//! and up, with each level hashed many nodes at a time; partitions are spread over threads. See
-//! `update.rs`.
+//! Keys are divided by their first trits (base-3 digits) into *partitions*. Each partition has its
+//! own arenas of *cells*, 128 bytes for an inner node and 64 for a leaf, which are identified by
+//! 32-bit numbers. A batch is sorted once and then applied to each partition level by level: first
+//! downwards, prefetching the next level's cells, and then upwards, hashing many nodes at a time.
+//! Partitions are spread over threads. See `update.rs`.
 //!
-//! [`Trie::retain`] keeps the present state as a version; later updates keep what nodes were before
-//! they change them, in a log ([`Trie::prune`] gives it back). [`Trie::view`] reads a version while
-//! newer batches come and go.
+//! [`Trie::retain`] keeps the current state as a *version*. Later updates copy a cell's old content
+//! into a log before they change it, and [`Trie::prune`] frees that memory again. [`Trie::view`]
+//! reads a version, even after newer batches have been applied.
 
 mod ascend;
 mod cell;

@@ -1,10 +1,19 @@
-//! One part of the key space: its cells, its root, and the versions it retains.
+//! A *partition* of the trie, which holds all keys with one prefix. It owns their *cells* (leaves
+//! and inner nodes in memory), their root, and the retained versions.
 //!
-//! A version is a root, and the moment at which it was retained. What cells were then is kept in a
-//! log before an update changes them ([`Partition::own_node`]; see `past.rs`), and the number of a
-//! cell that the current content no longer reaches is noted with the newest version, as long as
-//! that or an older one reaches it. Versions go oldest first, and with each its part of the log and
-//! its noted cells.
+//! A *version* is an old state that can still be read. Two mechanisms keep it readable:
+//!
+//! - Before an update changes a cell that a version can see, it copies the old content into a log
+//!   ([`Partition::make_node_writable`]; see `past.rs`). The cell's *stamp* is the position of that
+//!   copy in the log. A version's *moment* is the position that the log had reached when the
+//!   version was retained. So comparing the two tells whether the cell has changed since.
+//! - If a cell is removed while a version can still reach it, the cell is not freed. It is added to
+//!   a list of the newest version instead.
+//!
+//! Versions are pruned oldest first. Pruning a version frees its part of the log and the cells in
+//! its list.
+//!
+//! A *long* value is one that does not fit its leaf's cell, and is stored separately.
 
 #![allow(
     clippy::indexing_slicing,
@@ -15,7 +24,7 @@
 
 mod read;
 
-use crate::cell::{LeafCell, Named, NodeCell, Ref};
+use crate::cell::{LeafCell, NodeCell, Ref, Target};
 use crate::levels::Levels;
 use crate::past::{Moments, Past};
 use crate::slab::Slab;
@@ -23,10 +32,10 @@ use crate::values::{ValueRef, Values};
 use smt_trie_proof::{Content, EMPTY_HASH, Hash, Key, KeyPath, LEADING_TRITS, block_hash};
 use std::collections::VecDeque;
 
-/// A part of the key space: all keys that share the trits before its slot.
+/// The subtree of all keys that share their first `slot` trits.
 #[derive(Clone, Debug)]
 pub(crate) struct Partition {
-    /// Depth of its slot.
+    /// The depth of the partition's root, in trits.
     pub(crate) slot: u8,
     pub(crate) nodes: Slab<NodeCell>,
     pub(crate) leaves: Slab<LeafCell>,
@@ -35,15 +44,18 @@ pub(crate) struct Partition {
     versions: VecDeque<Version>,
     past_nodes: Past,
     past_leaves: Past,
-    /// When the newest version was retained: it may see cells that have not changed since.
+    /// The moments of the newest version, in the log of nodes and in the log of leaves. That
+    /// version may still see any cell that has not changed since.
     newest: Moments,
 }
 
-/// The content of a partition, by hash; enough to hash its topmost node anew for another slot.
+/// A summary of a partition's content. It includes a copy of the topmost cell, because that cell
+/// moves up if the neighbouring partitions are empty, and must then be hashed again for its new
+/// depth.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PartitionRoot {
     pub(crate) at: Ref,
-    /// As in the partition's own slot.
+    /// The hash of the topmost node at the partition's own depth.
     pub(crate) hash: Hash,
     pub(crate) sum: u64,
     /// Number of keys.
@@ -51,12 +63,13 @@ pub(crate) struct PartitionRoot {
     pub(crate) apex: Apex,
 }
 
-/// The topmost cell of a partition, by value.
+/// A copy of a partition's topmost cell.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Apex {
     Empty,
     Leaf(LeafCell, Content),
-    /// With the path of some key below where the cell does not hold the whole prefix.
+    /// An inner node, with the path of some key below it if its prefix is longer than the cell
+    /// stores.
     Node(NodeCell, Option<KeyPath>),
 }
 
@@ -64,7 +77,7 @@ impl PartitionRoot {
     pub(crate) const EMPTY: Self =
         Self { at: Ref::NOTHING, hash: EMPTY_HASH, sum: 0, len: 0, apex: Apex::Empty };
 
-    /// The hash it has in a slot at depth `slot`.
+    /// Computes the hash that the partition's topmost node has at depth `slot`.
     pub(crate) fn hash_at(&self, slot: u8) -> Hash {
         match &self.apex {
             Apex::Empty => EMPTY_HASH,
@@ -77,7 +90,7 @@ impl PartitionRoot {
         }
     }
 
-    /// Some key, or its beginning: 40 trits.
+    /// Returns the first 40 trits of the topmost leaf's key, or of the topmost node's prefix.
     pub(crate) fn head(&self) -> u64 {
         match &self.apex {
             Apex::Empty => 0,
@@ -87,7 +100,7 @@ impl PartitionRoot {
     }
 }
 
-/// Same content, wherever its cells stand.
+/// Two roots are equal if their content is, regardless of where their cells are stored.
 impl PartialEq for PartitionRoot {
     fn eq(&self, other: &Self) -> bool {
         (self.hash, self.sum, self.len) == (other.hash, other.sum, other.len)
@@ -98,13 +111,17 @@ impl PartialEq for PartitionRoot {
 struct Version {
     epoch: u64,
     moments: Moments,
-    /// Cells kept in the log since, until the next version, that are not noted below as well.
+    /// The number of old node contents that were logged while this version was the newest.
+    /// `past_leaves` is the same for leaves. Cells that are also in `last_nodes` or `last_leaves`
+    /// are not counted.
     past_nodes: usize,
     past_leaves: usize,
-    /// Cells that this version is the newest to reach.
+    /// The removed cells that this version can reach, but no newer one can. They are freed when
+    /// this version is pruned.
     last_nodes: Vec<u32>,
     last_leaves: Vec<u32>,
-    /// Long values of leaves that it is the newest to reach.
+    /// The removed long values that this version can reach, but no newer one can. They are freed
+    /// when this version is pruned.
     last_long: Vec<ValueRef>,
 }
 
@@ -124,7 +141,7 @@ impl Partition {
         }
     }
 
-    /// The current content becomes version `epoch`, newer than all others.
+    /// Retains the current content as the version `epoch`, which must be newer than all others.
     pub(crate) fn retain(&mut self, epoch: u64) {
         self.rebase();
         self.newest = Moments { nodes: self.past_nodes.begin(), leaves: self.past_leaves.begin() };
@@ -139,7 +156,8 @@ impl Partition {
         });
     }
 
-    /// Stamps do not reach for ever: once in some million records all positions are made smaller.
+    /// Shifts all log positions down once a few million records have been pruned, so that the
+    /// 24-bit stamps do not run out.
     fn rebase(&mut self) {
         if let Some(by) = self.past_nodes.to_rebase() {
             self.past_nodes.rebase(by);
@@ -153,7 +171,8 @@ impl Partition {
         }
     }
 
-    /// Drops all versions before `before`. Cost: the cells only they reach.
+    /// Drops all versions whose epoch is below `before`. The cost is proportional to the cells that
+    /// only those versions reach.
     pub(crate) fn prune(&mut self, before: u64) {
         while let Some(version) = self.versions.pop_front_if(|version| version.epoch < before) {
             for node in version.last_nodes {
@@ -177,10 +196,10 @@ impl Partition {
     /// Asks the processor to fetch a cell that is needed soon.
     #[inline]
     pub(crate) fn prefetch(&self, at: Ref) {
-        match at.named() {
-            Named::Node(node) => self.nodes.prefetch(node),
-            Named::Leaf(leaf) => self.leaves.prefetch(leaf),
-            Named::Nothing => {}
+        match at.target() {
+            Target::Node(node) => self.nodes.prefetch(node),
+            Target::Leaf(leaf) => self.leaves.prefetch(leaf),
+            Target::Nothing => {}
         }
     }
 
@@ -198,20 +217,23 @@ impl Partition {
             + size_of::<Self>()
     }
 
-    /// Leaves in memory, those that only versions see included.
+    /// Counts the leaves in memory, including those that only retained versions see.
     pub(crate) fn leaf_count(&self) -> usize {
         self.leaves.used() + self.versions.iter().map(|version| version.past_leaves).sum::<usize>()
     }
 
-    /// Inner nodes in memory, those that only versions see included.
+    /// Counts the inner nodes in memory, including those that only retained versions see.
     pub(crate) fn node_count(&self) -> usize {
         self.nodes.used() + self.versions.iter().map(|version| version.past_nodes).sum::<usize>()
     }
 
-    /// Makes sure that a node may be changed: what versions see of it is kept first. Returns its
-    /// number, which is another one where the log is full. Needs an open [`crate::stream::Stream`].
+    /// Prepares the node `number` for being changed, and returns the number of the cell to change.
+    ///
+    /// If a version can see the node's content, that content is first copied into the log. If the
+    /// log is full, the old cell stays unchanged for the versions, and the returned number is that
+    /// of a new copy. The caller must hold an open [`crate::stream::Stream`].
     #[inline]
-    pub(crate) fn own_node(&mut self, number: u32) -> u32 {
+    pub(crate) fn make_node_writable(&mut self, number: u32) -> u32 {
         let node = *self.nodes.get(number);
         if self.newest.nodes.is_before(node.stamp) {
             return number;
@@ -228,19 +250,23 @@ impl Partition {
         number
     }
 
-    /// A new inner node.
+    /// Stores a new inner node, stamped so that no version sees it, and returns its number.
     pub(crate) fn new_node(&mut self, cell: NodeCell) -> u32 {
         self.nodes.alloc(NodeCell { stamp: self.newest.nodes.stamp(), ..cell })
     }
 
-    /// The current content no longer reaches the node.
+    /// Releases a node that was removed from the current content. It is freed at once unless a
+    /// version can still reach it.
     pub(crate) fn drop_node(&mut self, number: u32) {
         let stamp = self.nodes.get(number).stamp;
         match self.versions.back_mut() {
-            // New since the newest version, and so nothing that any version sees.
+            // The node was created after the newest version, so no version can see it.
             Some(_) if stamp == self.newest.nodes.stamp() => self.nodes.free(number),
             Some(newest) => {
-                // Versions come to what is in the log by the cell's number.
+                // A version finds the node's old contents by starting at this cell, so keep the
+                // cell until the newest version is pruned. If the node has changed since that
+                // version, `past_nodes` already counts it. Take it off that count, because it now
+                // counts as a kept cell.
                 newest.past_nodes -= usize::from(self.newest.nodes.is_before(stamp));
                 newest.last_nodes.push(number);
             }
@@ -248,7 +274,8 @@ impl Partition {
         }
     }
 
-    /// The current content no longer reaches the leaf.
+    /// Releases a leaf that was removed from the current content. It is freed at once unless a
+    /// version can still reach it.
     pub(crate) fn drop_leaf(&mut self, number: u32) {
         let leaf = self.leaves.get(number);
         let (long, stamp) = (leaf.long(), leaf.stamp);
@@ -264,8 +291,8 @@ impl Partition {
         self.drop_long(long, changed);
     }
 
-    /// The current content no longer has the long value `long`; `changed` says that no version has
-    /// it either.
+    /// Releases a long value that was removed from the current content. If its leaf has `changed`
+    /// since the newest version, no version has the value, and it is freed at once.
     fn drop_long(&mut self, long: Option<ValueRef>, changed: bool) {
         let Some(long) = long else { return };
         match self.versions.back_mut() {
@@ -274,14 +301,18 @@ impl Partition {
         }
     }
 
-    /// A new leaf.
+    /// Stores a new leaf, stamped so that no version sees it, and returns its number.
     pub(crate) fn new_leaf(&mut self, key: &Key, value: &[u8], sum: u64) -> u32 {
         let cell = LeafCell::new(*key, value, sum, self.newest.leaves.stamp(), &mut self.long);
         self.leaves.alloc(cell)
     }
 
-    /// Another value for a leaf; returns its number, which is another one where the log is full,
-    /// and the old sum. Needs an open [`crate::stream::Stream`].
+    /// Replaces the value and the sum of the leaf `number`, logging the old content first if a
+    /// version can see it.
+    ///
+    /// Returns the leaf's number and its old sum. The number changes only if the log is full. The
+    /// old cell then stays unchanged for the versions, and the leaf gets a new cell. The caller
+    /// must hold an open [`crate::stream::Stream`].
     #[inline]
     pub(crate) fn set_leaf(&mut self, number: u32, value: &[u8], sum: u64) -> (u32, u64) {
         let old = *self.leaves.get(number);
@@ -305,7 +336,8 @@ impl Partition {
     }
 }
 
-/// The child of a node that branches at trit `branch` to which `key` goes; `head` is the key's.
+/// Returns the child that `key` belongs to in a node that branches on trit `branch`. `head` is the
+/// key's first 40 trits, which usually saves computing its whole path.
 #[inline]
 pub(crate) fn turn(key: &Key, head: u64, branch: u8) -> usize {
     if branch < LEADING_TRITS {

@@ -1,13 +1,14 @@
-//! A log of old cell contents, from which older versions are read.
+//! A log of the old contents of *cells* (the trie's nodes in memory), from which retained versions
+//! are read.
 //!
-//! A cell keeps its number for as long as anything names it. What it was when a version was
-//! retained is put here before it changes, and the cell is stamped with the *position* of that
-//! record; the record has the stamp that the cell had. So the stamps of a cell lead back through
-//! its past, and where a version was retained at a [`Moment`], the first content with a stamp below
-//! is the one it sees.
+//! A cell keeps its number for as long as anything refers to it, and is changed in place. Before
+//! its first change after a version was retained, its content is appended to this log as a
+//! *record*, and the cell's *stamp* is set to that record's position. The record keeps the cell's
+//! previous stamp, so the stamps form a chain back through the cell's past. A version that was
+//! retained at a [`Moment`] sees the first content in that chain whose stamp is below the moment.
 //!
-//! Changing a cell in its old memory costs less than writing its successor elsewhere: that memory
-//! was just read, and the log is written from front to back, which the processor foresees.
+//! This is cheaper than writing the new content to a new cell. The cell's memory has just been read
+//! and is in the cache, and the log is written sequentially, which the processor predicts.
 
 #![allow(
     clippy::indexing_slicing,
@@ -21,47 +22,50 @@ use crate::slab::{RUN_CELLS, Slab};
 use bytemuck::Pod;
 use std::collections::VecDeque;
 
-/// Positions kept for the beginnings of versions where there is no room for records any more.
+/// The number of log positions that records may not use. Each new version takes one position as its
+/// moment, so this reserve lets versions be retained even when the log is full.
 const RESERVED: u32 = 1 << 20;
-/// So many positions given up are worth a pass over all cells to have them back.
+/// How many positions must have been pruned before they are reclaimed. Reclaiming shifts all
+/// positions down, which takes a pass over all cells, so it should be rare.
 const REBASE_FROM: u32 = 1 << 22;
 
-/// When a version was retained, for cells of one kind: a position in their log.
+/// The position in a log at which a version was retained. Nodes and leaves have separate logs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Moment(u32);
 
 impl Moment {
-    /// Later than all versions.
+    /// The moment of the current state, which is later than all versions.
     pub(crate) const NOW: Self = Self(u32::MAX);
-    /// Before all versions.
+    /// A moment that is earlier than all versions.
     pub(crate) const START: Self = Self(0);
 
-    /// Whether a cell with this stamp has changed, or is new, since.
+    /// Whether a cell with this `stamp` has been changed or created since this moment.
     #[inline]
     pub(crate) fn is_before(self, stamp: Stamp) -> bool {
         stamp.number() >= self.0
     }
 
-    /// The stamp of cells that are new since.
+    /// Returns the stamp for cells that are created after this moment.
     #[inline]
     pub(crate) fn stamp(self) -> Stamp {
         Stamp::new(self.0)
     }
 
-    /// The same after positions became smaller by `by`.
+    /// Adjusts this moment after all positions in the log were reduced by `by`.
     pub(crate) fn rebase(&mut self, by: u32) {
         self.0 = self.0.saturating_sub(by);
     }
 }
 
 impl Stamp {
-    /// As [`Moment::rebase`]; zero is before what any version can tell from it.
+    /// Adjusts this stamp like [`Moment::rebase`]. A stamp below `by` becomes zero, which is
+    /// harmless because it is older than every remaining version either way.
     pub(crate) fn rebase(&mut self, by: u32) {
         *self = Self::new(self.number().saturating_sub(by));
     }
 }
 
-/// When a version was retained.
+/// The positions in the logs of nodes and of leaves at which a version was retained.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Moments {
     pub(crate) nodes: Moment,
@@ -73,16 +77,17 @@ impl Moments {
     pub(crate) const START: Self = Self { nodes: Moment::START, leaves: Moment::START };
 }
 
-/// The log of a partition's cells of one kind. Its records stand among those cells, in runs.
+/// The log for a partition's nodes, or for its leaves. The records are stored in the same slab as
+/// the live cells, in *runs* of consecutive cells.
 #[derive(Clone, Debug)]
 pub(crate) struct Past {
-    /// Runs in the order of positions; as many as the records need.
+    /// The number of the first cell of each run, in the order of the runs' positions.
     runs: VecDeque<u32>,
-    /// Position of the first record of the first run; never 0.
+    /// The position of the first record of the first run. It is never 0.
     base: u32,
     /// Position of the next record.
     next: u32,
-    /// Where there is no room for records any more.
+    /// The position at which the log is full.
     end: u32,
 }
 
@@ -93,8 +98,9 @@ impl Default for Past {
 }
 
 impl Past {
-    /// Makes a position for what a cell is before it changes: its stamp and the number of the cell
-    /// to put it in. `None` if there are as many records as stamps can name.
+    /// Reserves a record for a cell's old content. Returns the stamp that points to the record, and
+    /// the number of the cell in `cells` to copy the content into. Returns `None` if the log is
+    /// full.
     #[inline]
     pub(crate) fn push<T: Pod>(&mut self, cells: &mut Slab<T>) -> Option<(Stamp, u32)> {
         (self.next < self.end).then(|| {
@@ -103,7 +109,8 @@ impl Past {
         })
     }
 
-    /// A version is retained: what changes from here on is kept behind this moment.
+    /// Marks the start of a new version and returns its moment. All later records have greater
+    /// positions.
     pub(crate) fn begin(&mut self) -> Moment {
         assert!(
             self.next < Stamp::MAX,
@@ -112,11 +119,13 @@ impl Past {
         if self.runs.is_empty() {
             self.base = self.next;
         }
-        // A position without a record, for the stamps of cells that have no past.
+        // The moment takes a position that has no record. A cell that is created later has no old
+        // content to point to, so it uses this position as its stamp.
         self.next += 1;
         Moment(self.next - 1)
     }
 
+    /// Takes the next position, allocating runs as needed, and returns the number of its cell.
     #[inline]
     fn append<T: Pod>(&mut self, cells: &mut Slab<T>) -> u32 {
         let index = self.next - self.base;
@@ -127,14 +136,14 @@ impl Past {
         self.runs.back().map_or(0, |run| run + index % RUN_CELLS as u32)
     }
 
-    /// The number of the cell with the record that a stamp names.
+    /// Returns the number of the cell that holds the record at `stamp`.
     #[inline]
     pub(crate) fn get(&self, stamp: Stamp) -> u32 {
         let index = stamp.number() - self.base;
         self.runs[index as usize / RUN_CELLS] + index % RUN_CELLS as u32
     }
 
-    /// Drops what was kept before `moment`; at [`Moment::NOW`] everything.
+    /// Frees the runs whose records all lie before `moment`. With [`Moment::NOW`], frees all runs.
     pub(crate) fn drop_before<T: Pod>(&mut self, moment: Moment, cells: &mut Slab<T>) {
         let all = moment == Moment::NOW;
         while all || self.base + RUN_CELLS as u32 <= moment.0 {
@@ -147,18 +156,20 @@ impl Past {
         }
     }
 
-    /// By how much positions should become smaller now, if that is worth the pass.
+    /// Returns the amount by which all positions should be reduced, if enough have been pruned to
+    /// make a pass over all cells worthwhile.
     pub(crate) fn to_rebase(&self) -> Option<u32> {
         (self.base > REBASE_FROM).then(|| self.base - 1)
     }
 
-    /// Makes positions smaller. Stamps and moments have to follow.
+    /// Reduces all positions by `by`. The caller must adjust every stamp and moment by the same
+    /// amount.
     pub(crate) fn rebase(&mut self, by: u32) {
         self.base -= by;
         self.next -= by;
     }
 
-    /// As if so many records had come and gone.
+    /// Advances the positions as if `records` records had been appended and pruned.
     #[cfg(test)]
     pub(crate) fn skip(&mut self, records: u32) {
         assert!(self.runs.is_empty(), "records would be in the way");
@@ -166,7 +177,7 @@ impl Past {
         self.next += records;
     }
 
-    /// As if so many records were all there is room for.
+    /// Limits the log to `records` more records, so that tests can fill it.
     #[cfg(test)]
     pub(crate) fn limit(&mut self, records: u32) {
         self.end = self.next + records;

@@ -3,8 +3,8 @@
 /// Bytes of a cache line.
 const LINE: usize = 64;
 
-/// Asks for the cache line of `cell` that begins `offset` bytes into it. Never faults, changes
-/// nothing but time.
+/// Prefetches the cache line at `offset` bytes into `cell`. This never faults and affects only
+/// timing.
 #[inline]
 #[allow(
     unsafe_code,
@@ -24,7 +24,7 @@ fn prefetch_line<T>(cell: &T, offset: usize) {
     let _ = (cell, offset);
 }
 
-/// Asks for the one or two cache lines of `cell`.
+/// Prefetches the one or two cache lines of `cell`.
 #[inline]
 pub(crate) fn prefetch<T>(cell: &T) {
     prefetch_line(cell, 0);

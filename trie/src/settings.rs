@@ -1,23 +1,26 @@
-//! A trie's layout in memory. It does not affect the root.
+//! The settings of a trie. Except for the root depth, they only choose the layout in memory, and do
+//! not affect the root.
 
 use smt_trie_proof::{LEADING_TRITS, ROOT_DEPTH_MAX};
 
-/// Most trits that choose a partition.
+/// The greatest value of `Settings::partition_trits`.
 pub const PARTITION_TRITS_MAX: u8 = 6;
 
 /// Layout of a [`crate::Trie`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Settings {
-    /// Depth of the root slot, in trits from the network's root: 0 to [`ROOT_DEPTH_MAX`]. All keys
-    /// share so many trits. This one is part of the format.
+    /// The depth of the trie's root below the network's root, in trits: 0 to [`ROOT_DEPTH_MAX`].
+    /// All keys must share this many leading trits. Unlike the other settings, it affects the
+    /// hashes.
     pub root_depth: u8,
-    /// The trie is kept in `3^partition_trits` partitions, at most [`PARTITION_TRITS_MAX`] trits:
-    /// the unit of parallel work. A trie so deep that a partition would start below trit 40 has
-    /// one.
+    /// The number of trits that select a partition, at most [`PARTITION_TRITS_MAX`]. The trie has
+    /// `3^partition_trits` partitions, which are the units of parallel work. If the partitions
+    /// would start deeper than trit 40, there is only one.
     pub partition_trits: u8,
     /// Whether batches are spread over threads.
     pub parallel: Parallel,
-    /// Ask the kernel for 2 MiB pages (Linux): about a quarter faster from a million keys on.
+    /// Whether to ask Linux for 2 MiB pages. They make a trie about a quarter faster from a million
+    /// keys on.
     pub huge_pages: bool,
 }
 
@@ -26,7 +29,7 @@ pub struct Settings {
 pub enum Parallel {
     /// The calling thread alone.
     Never,
-    /// Batches of some thousands and more go to all threads of rayon's current pool.
+    /// Batches of a few thousand changes or more use all threads of rayon's current thread pool.
     #[default]
     Auto,
 }
@@ -44,10 +47,13 @@ impl Settings {
         Self { root_depth, partition_trits: 0, parallel: Parallel::Never, huge_pages: false }
     }
 
+    /// Validates the settings, and falls back to one partition if the partitions would start deeper
+    /// than trit 40.
+    ///
     /// # Panics
     ///
-    /// If the root depth or the partitions are out of range. They are constants of a program, never
-    /// input.
+    /// If the root depth or the number of partition trits is out of range. Both are constants of a
+    /// program, never input.
     pub(crate) fn checked(mut self) -> Self {
         let Self { root_depth, partition_trits, .. } = self;
         assert!(

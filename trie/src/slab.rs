@@ -1,9 +1,11 @@
-//! Storage for cells of equal size, named by numbers.
+//! An arena for *cells* of equal size, which are identified by numbers.
 //!
-//! A trie has no allocation per node: cells stand in chunks of [`CHUNK_BYTES`]. With random keys
-//! every step down the trie is a cache miss, and with 4 KiB pages a TLB miss as well, so a chunk
-//! moves to a huge page if the settings allow it. It does so only when it is full, because a huge
-//! page takes all of its memory at once.
+//! A trie makes no allocation per node. Its cells are stored in *chunks* of [`CHUNK_BYTES`].
+//!
+//! With random keys, every step down the trie is a cache miss, and with 4 KiB pages it is also a
+//! TLB miss. To avoid the TLB misses, a chunk is moved to a huge page if the settings allow it.
+//! That happens only once the chunk is full, because a huge page takes all its memory at once, even
+//! if it is mostly unused.
 
 #![allow(
     clippy::indexing_slicing,
@@ -17,24 +19,28 @@ use memmap2::{MmapMut, MmapOptions};
 
 /// Bytes of a chunk: one huge page.
 const CHUNK_BYTES: usize = 2 << 20;
-/// From so many cells on a first chunk gets its whole length.
+/// The first chunk grows by doubling, like any vector, until it has this many cells. Then it
+/// reserves its full size.
 const EARLY_CELLS: usize = 1 << 10;
-/// Cells in a run.
+/// The number of consecutive cells in a *run*. The log that keeps old cell contents for retained
+/// versions (`past.rs`) allocates its memory in runs.
 pub(crate) const RUN_CELLS: usize = 64;
-/// How many cells before its use a free one is fetched.
+/// How many allocations ahead a free cell is prefetched.
 const FETCH_AHEAD: usize = 12;
-/// Most cells: numbers keep one bit for the kind of cell.
+/// The greatest number of cells in a slab. A reference to a cell has 32 bits, and needs one of them
+/// to tell leaves from inner nodes.
 const CELLS_MAX: usize = 1 << 31;
 
-/// Growable store of cells of one type. Number 0 is never given out: it stands for nothing.
+/// A growable arena for cells of one type. Number 0 is never allocated, so that it can mean "no
+/// cell".
 #[derive(Debug)]
 pub(crate) struct Slab<T> {
     chunks: Vec<Chunk<T>>,
-    /// Numbers given out so far, 0 included.
+    /// The number of cells ever allocated, including the unused cell 0.
     len: u32,
-    /// Cells given back.
+    /// The numbers of freed cells.
     free: Vec<u32>,
-    /// Runs given out and not given back, and those given back.
+    /// The number of runs in use. `free_runs` has the first cell of each freed run.
     runs: usize,
     free_runs: Vec<u32>,
     huge_pages: bool,
@@ -42,12 +48,13 @@ pub(crate) struct Slab<T> {
 
 #[derive(Debug)]
 enum Chunk<T> {
-    /// Grows by doubling up to a whole chunk.
+    /// A chunk on the ordinary heap, which grows up to the full size.
     Heap(Vec<T>),
     Mapped(Mapped),
 }
 
-/// A whole chunk at a multiple of its size, so that the kernel can back it with one huge page.
+/// A full-size chunk that is aligned to its size, so that the kernel can back it with one huge
+/// page.
 #[derive(Debug)]
 struct Mapped {
     map: MmapMut,
@@ -55,14 +62,15 @@ struct Mapped {
 }
 
 impl Mapped {
-    /// `None` if the system refuses the mapping; the caller takes ordinary memory then.
+    /// Maps a chunk. Returns `None` if the system refuses, in which case the caller uses the heap.
     #[cfg_attr(
         not(target_os = "linux"),
         expect(unused_variables, reason = "only Linux takes the hint")
     )]
     fn new(is_huge: bool) -> Option<Self> {
         let map = MmapOptions::new().len(2 * CHUNK_BYTES).map_anon().ok()?;
-        // A hint: without huge pages in the kernel the memory is as good, only slower.
+        // This is only a hint, so ignore errors. Without huge pages the memory still works, only
+        // more slowly.
         #[cfg(target_os = "linux")]
         let _hint = map.advise(if is_huge {
             memmap2::Advice::HugePage
@@ -124,11 +132,12 @@ impl<T: Pod> Slab<T> {
         &mut self.chunks[number / Self::CHUNK_CELLS].cells_mut()[number % Self::CHUNK_CELLS]
     }
 
-    /// Stores a cell.
+    /// Stores `cell`, reusing a freed cell if there is one, and returns its number.
     pub(crate) fn alloc(&mut self, cell: T) -> u32 {
         match self.free.pop() {
             Some(number) => {
-                // Cells given back lie anywhere: have the next ones at hand when their turn comes.
+                // Freed cells are scattered in memory, so prefetch one that a later allocation will
+                // use.
                 if let Some(&soon) =
                     self.free.len().checked_sub(FETCH_AHEAD).and_then(|ahead| self.free.get(ahead))
                 {
@@ -141,6 +150,8 @@ impl<T: Pod> Slab<T> {
         }
     }
 
+    /// Appends `cell` after the last allocated cell and returns its number. A chunk that this fills
+    /// is moved to a huge page, if the settings allow it.
     fn push(&mut self, cell: T) -> u32 {
         let number = self.len;
         let index = number as usize;
@@ -161,8 +172,8 @@ impl<T: Pod> Slab<T> {
         match chunk {
             Chunk::Heap(cells) => {
                 if cells.len() == EARLY_CELLS {
-                    // Reserved at once, memory that is not touched costs nothing; grown by
-                    // doubling, it would leave holes.
+                    // Reserve the whole chunk now. Untouched memory costs nothing, whereas further
+                    // doubling would leave holes in the heap.
                     cells.reserve_exact(Self::CHUNK_CELLS - EARLY_CELLS);
                 }
                 cells.push(cell);
@@ -180,6 +191,8 @@ impl<T: Pod> Slab<T> {
         number
     }
 
+    /// Allocates a full-size chunk: as a mapping if huge pages are enabled and the system allows
+    /// it, and otherwise on the heap.
     fn whole_chunk(&self, is_huge: bool) -> Chunk<T> {
         match self.huge_pages.then(|| Mapped::new(is_huge)).flatten() {
             Some(mapped) => Chunk::Mapped(mapped),
@@ -187,21 +200,21 @@ impl<T: Pod> Slab<T> {
         }
     }
 
-    /// Gives a cell back; nothing may name it any more.
+    /// Frees the cell `number`. Nothing may refer to it any more.
     pub(crate) fn free(&mut self, number: u32) {
         self.free.push(number);
     }
 
-    /// A run: [`RUN_CELLS`] cells one after the other, to be written and read with
-    /// [`Self::get_mut`] and [`Self::get`]. Returns the number of the first.
+    /// Allocates a run of [`RUN_CELLS`] consecutive cells, and returns the number of the first. The
+    /// cells are accessed with [`Self::get_mut`] and [`Self::get`].
     pub(crate) fn alloc_run(&mut self) -> u32 {
         self.runs += 1;
         if let Some(run) = self.free_runs.pop() {
             return run;
         }
-        // All runs fit the list of those given back: to give one back needs no memory.
+        // Make room for every run in the free list, so that freeing a run never allocates.
         self.free_runs.reserve(self.runs);
-        // Chunks are whole runs from a multiple of their length on: none lies across two of them.
+        // Align the run to a multiple of its length, so that it cannot straddle two chunks.
         while !(self.len as usize).is_multiple_of(RUN_CELLS) {
             let skipped = self.push(T::zeroed());
             self.free.push(skipped);
@@ -213,7 +226,7 @@ impl<T: Pod> Slab<T> {
         run
     }
 
-    /// Gives a run back.
+    /// Frees the run that begins with the cell `run`.
     pub(crate) fn free_run(&mut self, run: u32) {
         self.runs -= 1;
         self.free_runs.push(run);
@@ -230,7 +243,7 @@ impl<T: Pod> Slab<T> {
         crate::prefetch::prefetch(self.get(number));
     }
 
-    /// Cells in use, without those of runs.
+    /// Counts the cells in use, not including those in runs.
     pub(crate) fn used(&self) -> usize {
         self.len as usize - 1 - self.free.len() - (self.runs + self.free_runs.len()) * RUN_CELLS
     }
@@ -262,8 +275,9 @@ impl<T: Pod> Clone for Slab<T> {
                 Chunk::Mapped(_) => clone.whole_chunk(true),
             };
             match (&mut copy, chunk) {
-                // The mapping was refused. A chunk on the heap ends with its last cell, so that the
-                // next one is pushed.
+                // The system refused to map memory for the copy, so the copy is on the heap. Copy
+                // only the used cells, because the length of a heap chunk determines where its next
+                // cell goes.
                 (Chunk::Heap(cells), Chunk::Mapped(_)) => {
                     let used =
                         (self.len as usize - index * Self::CHUNK_CELLS).min(Self::CHUNK_CELLS);

@@ -1,10 +1,13 @@
-//! Writes that bypass the processor's caches, for data that is read much later or never.
+//! Non-temporal writes, which bypass the processor's caches. They are for data that is read much
+//! later or never.
 //!
-//! What a log takes in during a batch is as large as what the batch changes. Written in the
-//! ordinary way it would push out of the caches what is needed next.
+//! When a batch changes a node, the trie saves the node's old content in a log, so that old
+//! versions stay readable. That doubles the data that is written. With ordinary writes, the log
+//! would evict data from the caches that the update needs next.
 
-/// Lasts around calls of [`write`], in a function that has the memory written to for itself until
-/// it returns. Until it is dropped nobody may read what was written.
+/// A guard that must be held during calls of [`write`]. The function that holds it must have
+/// exclusive access to the target memory. Nobody may read the written memory until the guard is
+/// dropped.
 #[derive(Debug)]
 pub(crate) struct Stream(());
 
@@ -15,8 +18,8 @@ impl Stream {
 }
 
 impl Drop for Stream {
-    /// Such writes come in no order of their own; after this all of them are done, for other
-    /// threads too. Also when unwinding.
+    /// Issues a store fence, because non-temporal writes are not ordered with other writes.
+    /// Afterwards all threads see them. This also runs during unwinding.
     #[inline]
     #[allow(unsafe_code, reason = "the fence that has to follow `write`")]
     fn drop(&mut self) {
@@ -42,9 +45,9 @@ pub(crate) fn write<T: bytemuck::Pod>(to: &mut T, cell: &T) {
             (std::ptr::from_mut(to).cast::<__m128i>(), std::ptr::from_ref(cell).cast::<__m128i>());
         for lane in 0..const { size_of::<T>() / LANE } {
             // SAFETY: SSE2 is part of every x86-64 processor. Both pointers come from references to
-            // a `T`, which has so many lanes and is aligned like one (both asserted above), and any
-            // bytes are a `T`, which is `Pod`. `Stream` fences before anything else accesses the
-            // target.
+            // a `T`, whose size is a whole number of 16-byte lanes and which is aligned like a lane
+            // (both asserted above). Any bytes are a valid `T`, because it is `Pod`. `Stream`
+            // fences before anything else accesses the target.
             unsafe {
                 _mm_stream_si128(to.add(lane), _mm_load_si128(from.add(lane)));
             }

@@ -1,7 +1,9 @@
-//! The few levels above the partitions, recomputed after every batch.
+//! The few levels of the trie above its *partitions*, the subtrees that are updated independently.
+//! These levels are rebuilt after every batch.
 //!
-//! A partition alone in its part of the key space stands higher up than its own slot: its topmost
-//! node is hashed for the slot it really has.
+//! A *slot* is a position in the trie, and a node's hash depends on its slot's depth. If a
+//! partition's neighbours are empty, path compression moves its topmost node up to a higher slot,
+//! so that node is hashed again for its actual depth.
 
 #![allow(
     clippy::indexing_slicing,
@@ -19,11 +21,12 @@ use std::ops::Range;
 /// The root of a trie and what lies between it and the partitions.
 #[derive(Clone, Debug)]
 pub(crate) struct Top {
-    /// Inner nodes above the partitions; a leaf's [`Ref`] names a partition here. Number 0 is not
-    /// used.
+    /// The inner nodes above the partitions. Their children are other such nodes, or partitions. A
+    /// child that is a partition is stored as a [`Ref`] to a leaf, whose number is the partition's
+    /// index. Index 0 of this vector is unused.
     pub(crate) nodes: Vec<NodeCell>,
     pub(crate) parts: Vec<PartitionRoot>,
-    /// What stands in the root slot.
+    /// The node or partition in the root slot.
     pub(crate) at: Ref,
     pub(crate) root: Root,
     /// Number of keys.
@@ -31,7 +34,8 @@ pub(crate) struct Top {
 }
 
 impl Top {
-    /// Over `3^trits` partitions, in key order, of a trie whose root slot is at depth `root_depth`.
+    /// Builds the levels above `parts`, the roots of the `3^trits` partitions in key order. The
+    /// trie's root is at depth `root_depth`.
     pub(crate) fn new(parts: Vec<PartitionRoot>, root_depth: u8, trits: u8) -> Self {
         let len = parts.iter().map(|part| part.len).sum();
         let nodes = Vec::new();
@@ -42,7 +46,8 @@ impl Top {
         top
     }
 
-    /// What stands in the slot at depth `slot` for a range of partitions.
+    /// Builds the subtree over the partitions in `range`, for a slot at depth `slot`. Returns its
+    /// reference, hash and sum.
     fn slot(
         &mut self,
         range: Range<usize>,
@@ -57,7 +62,8 @@ impl Top {
             let hash = if slot == root_depth + trits { part.hash } else { part.hash_at(slot) };
             return (Ref::leaf(first as u32), hash, part.sum);
         };
-        // The first trit at which the outermost two part, as numbers of `trits` trits.
+        // A partition's index, written with `trits` trits, is its path below the root. The node
+        // branches on the first trit in which the first and the last non-empty partition differ.
         let width = |level: u8| POWERS[usize::from(trits - level)] as usize;
         let level =
             (1..=trits).find(|&level| first / width(level) != last / width(level)).unwrap_or(trits);
@@ -69,8 +75,8 @@ impl Top {
             let (at, hash, sum) = self.slot(from..from + width, branch + 1, root_depth, trits);
             cell.children[turn] = at;
             cell.hashes[turn] = hash;
-            // Of a state that an update has checked this never wraps; one read from files may, and
-            // has another root then.
+            // This never wraps for a state that an update has checked. It may wrap for a state read
+            // from files, whose root then does not match.
             cell.sum = cell.sum.wrapping_add(sum);
         }
         let levels = Levels::new(&cell, slot, || {

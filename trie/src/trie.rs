@@ -1,4 +1,8 @@
-//! The trie: its partitions, the nodes above them, and retained versions.
+//! The trie's public interface: batch updates, reads and retained versions.
+//!
+//! The keys are divided by their first trits (base-3 digits) into *partitions*, which are updated
+//! independently, and `Top` holds the few nodes above them. A key's *head* is the first 40 trits of
+//! its path, as one number.
 
 #![allow(
     clippy::arithmetic_side_effects,
@@ -20,34 +24,34 @@ use smt_trie_proof::{Key, KeyPath, LEADING_TRITS, Proof, Root, VALUE_BYTES_MAX, 
 use std::collections::VecDeque;
 use std::ops::Range;
 
-/// Batches from this size on are worth the hand-over to other threads. The slices of a cut are
-/// smaller. Waking threads for each of them costs more than it saves.
+/// The smallest batch that is applied on several threads. The ledger executes a cut in many batches
+/// that are smaller than this. Waking threads for each of those would cost more than it saves.
 const PARALLEL_FROM: usize = 4_096;
-/// From this size on, sorting is as well.
+/// The smallest batch that is also sorted on several threads.
 const PARALLEL_SORT_FROM: usize = 50_000;
 
-/// What a trie holds.
+/// Statistics about a trie's memory.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Stats {
     /// Leaves in memory, those of retained versions included.
     pub leaves: usize,
     /// Inner nodes in memory, those of retained versions included.
     pub nodes: usize,
-    /// Bytes of memory held for both, in use or set aside.
+    /// The bytes of memory that are held for leaves and nodes, whether in use or reserved.
     pub resident_bytes: usize,
 }
 
 /// A ternary Merkle sum trie in memory.
 ///
-/// All of it, retained versions included, is read through `&self`, so any number of threads may
-/// read at once; an update needs it alone. Cloning copies every node.
+/// All reads, including those of retained versions, take `&self`, so any number of threads may read
+/// at once. An update needs exclusive access. Cloning copies every node.
 #[derive(Clone)]
 pub struct Trie {
     settings: Settings,
     pub(crate) partitions: Vec<Partition>,
     top: Top,
     versions: VecDeque<(u64, Top)>,
-    /// One for each job that runs at a time.
+    /// Reusable buffers, one for each job that can run in parallel.
     scratch: Vec<Scratch>,
     changes: Vec<Change>,
 }
@@ -109,7 +113,7 @@ impl Trie {
         }
     }
 
-    /// A trie of many keys at once, such as the transactions of an epoch.
+    /// Builds a trie from many entries at once, such as the transactions of an epoch.
     ///
     /// # Errors
     ///
@@ -138,7 +142,7 @@ impl Trie {
         View { settings: &self.settings, partitions: &self.partitions, top: &self.top, epoch: None }
     }
 
-    /// The commitment to all keys, values and sums. Cost: none, it is kept.
+    /// Returns the commitment to all keys, values and sums. It is cached, so this costs nothing.
     pub fn root(&self) -> Root {
         self.top.root
     }
@@ -153,27 +157,28 @@ impl Trie {
         self.current().is_empty()
     }
 
-    /// What `key` maps to.
+    /// Returns the value and sum of `key`, if it is present.
     pub fn get(&self, key: &Key) -> Option<Entry<'_>> {
         self.current().get(key)
     }
 
-    /// All keys in key order.
+    /// Iterates over all entries in key order.
     pub fn iter(&self) -> impl Iterator<Item = (&Key, Entry<'_>)> {
         self.current().iter()
     }
 
-    /// As [`View::prove`].
+    /// Proves the inclusion or absence of `key` in the current state. See [`View::prove`].
     pub fn prove(&self, key: &Key) -> Proof {
         self.current().prove(key)
     }
 
-    /// As [`View::prove_sums`].
+    /// Proves that the sums on the path to `key` add up in the current state. See
+    /// [`View::prove_sums`].
     pub fn prove_sums(&self, key: &Key) -> Vec<u8> {
         self.current().prove_sums(key)
     }
 
-    /// What it holds.
+    /// Counts the trie's leaves, nodes and bytes of memory.
     pub fn stats(&self) -> Stats {
         self.partitions.iter().fold(Stats::default(), |stats, partition| Stats {
             leaves: stats.leaves + partition.leaf_count(),
@@ -205,7 +210,8 @@ impl Trie {
         checked.map(|()| self.top.root)
     }
 
-    /// Fills `changes` with the batch in key order.
+    /// Fills `changes` with the batch in key order. Fails if a value is too long or a key occurs
+    /// twice.
     fn sort<V: AsRef<[u8]> + Sync>(
         &self,
         batch: &[(Key, Option<Leaf<V>>)],
@@ -239,7 +245,8 @@ impl Trie {
         self.settings.parallel == Parallel::Auto && len >= from && rayon::current_num_threads() > 1
     }
 
-    /// Prefix and total; `changes` are the batch in key order.
+    /// Checks that all keys of the batch share the trie's prefix, and that the new total fits a
+    /// u64. `changes` is the batch in key order.
     fn check<V: AsRef<[u8]> + Sync>(
         &self,
         batch: &[(Key, Option<Leaf<V>>)],
@@ -248,7 +255,7 @@ impl Trie {
         let (Some(first), Some(last)) = (changes.first(), changes.last()) else { return Ok(()) };
         let want = self.root_depth();
         let prefix = self.top.parts.iter().find(|root| root.len > 0);
-        // What lies between the ends of the sorted batch shares what they share.
+        // The batch is sorted, so if its first and last keys have the prefix, all keys do.
         for change in [first, last] {
             let key = batch.key(change.position);
             let got = match prefix.map(|root| &root.apex) {
@@ -266,8 +273,9 @@ impl Trie {
         self.check_total(batch)
     }
 
-    /// The total after the batch fits u64; then so does every sum below the root. It is the total
-    /// that counts, not the way there: one leaf may give in a batch what another takes.
+    /// Checks that the total after the batch fits a u64, in which case every sum below the root
+    /// fits too. Only the final total counts, so a batch may move an amount from one leaf to
+    /// another in any order.
     fn check_total<V>(&self, batch: &[(Key, Option<Leaf<V>>)]) -> Result<(), UpdateError> {
         let new = |(_, leaf): &(Key, Option<Leaf<V>>)| {
             leaf.as_ref().map_or(0, |leaf| u128::from(leaf.sum))
@@ -286,6 +294,8 @@ impl Trie {
         }
     }
 
+    /// Splits the sorted and validated `changes` by partition, applies each share, and rebuilds the
+    /// levels above the partitions.
     fn apply<B: Batch + ?Sized>(&mut self, batch: &B, changes: &mut [Change]) {
         let parallel = self.is_parallel(changes.len(), PARALLEL_FROM);
         let mut rest = changes;
@@ -301,8 +311,8 @@ impl Trie {
             }
         }
         if parallel {
-            // Two jobs a thread, to even out what partitions differ by; each keeps its memory from
-            // batch to batch.
+            // Use two jobs per thread, to even out the differences between partitions. Each job
+            // keeps its buffers from batch to batch.
             let jobs = 2 * rayon::current_num_threads();
             let share = work.len().div_ceil(jobs).max(1);
             self.scratch.resize_with(self.scratch.len().max(jobs), Scratch::default);
@@ -316,11 +326,12 @@ impl Trie {
         self.renew_top();
     }
 
-    /// The heads of the keys in each partition; `head` is that of any key of the trie.
+    /// Returns the range of heads that each partition covers. `head` is the head of any key in the
+    /// trie, and supplies the prefix that all keys share.
     fn bounds(&self, head: u64) -> impl Iterator<Item = Range<u64>> + use<> {
         let Settings { root_depth, partition_trits, .. } = self.settings;
         let count = self.partitions.len() as u64;
-        // A trie deeper than heads reach has one partition, of all keys.
+        // A trie whose root is deeper than 40 trits has a single partition, which covers all heads.
         let deep = root_depth.saturating_add(partition_trits) > LEADING_TRITS;
         let width = if deep { u64::MAX } else { span(root_depth + partition_trits) };
         let start = if deep { 0 } else { head / width / count * count };
@@ -332,12 +343,14 @@ impl Trie {
         self.top = Top::new(parts, self.settings.root_depth, self.settings.partition_trits);
     }
 
-    /// The current content becomes the retained version `epoch`. Cost: about a kilobyte a partition
-    /// now, and a copy of what every node is that changes from here on, made when it first does.
+    /// Retains the current content as the version `epoch`, which stays readable until it is pruned.
+    ///
+    /// This takes about a kilobyte per partition now. From then on, each node is copied once, when
+    /// it first changes.
     ///
     /// # Panics
     ///
-    /// If `epoch` is not above all retained ones: epochs follow each other.
+    /// If `epoch` is not above all retained epochs.
     pub fn retain(&mut self, epoch: u64) {
         let newest = self.versions.back().map(|(newest, _)| *newest);
         assert!(newest < Some(epoch), "epoch {epoch} does not follow epoch {newest:?}");
@@ -360,7 +373,8 @@ impl Trie {
         self.versions.iter().map(|(epoch, _)| *epoch)
     }
 
-    /// The trie as it was when `epoch` was retained; `None` if it is not (any more).
+    /// Returns the trie as it was when `epoch` was retained, or `None` if that epoch was never
+    /// retained or has been pruned.
     pub fn view(&self, epoch: u64) -> Option<View<'_>> {
         let found = self.versions.binary_search_by_key(&epoch, |(epoch, _)| *epoch).ok()?;
         self.versions.get(found).map(|(_, top)| View {
@@ -372,7 +386,7 @@ impl Trie {
     }
 }
 
-/// Applies to each partition the changes that go there.
+/// Applies each partition's share of the batch to that partition.
 fn run<B: Batch + ?Sized>(
     work: &mut [(&mut Partition, &mut [Change])],
     batch: &B,

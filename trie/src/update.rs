@@ -1,17 +1,24 @@
-//! One batch applied to one partition, level by level.
+//! Applies one batch of changes to one partition of the trie, level by level.
 //!
-//! *Descent.* Level 0 is a partition's slot with all changes; an item of the next level is a child
-//! slot with the changes that go there. All structure is made on the way down: what a node was is
-//! kept where a version sees it, leaves are put and removed, a slot where keys part anew gets its
-//! node. Items of one level are independent, and the cells of the next one are prefetched while
-//! they are cut, so that the cache misses of a batch overlap.
+//! A *slot* is a position in the trie, and an *item* is a slot together with the changes that fall
+//! below it. Level 0 has one item, the partition's root with all changes. The update has two
+//! phases.
 //!
-//! *Ascent.* From the deepest level up, nodes that lost children are taken away or give way to
-//! their only child, sums take up the changes from below, and nodes are hashed many at a time.
-//! (Fetching the next partition's cells meanwhile was tried and is slower.)
+//! *Descent.* Each item passes its changes on to items for its children in the next level. All
+//! structure is built on the way down. Leaves are inserted and removed, and a new node is inserted
+//! where keys diverge. If a retained version of the trie can see a node, the node's old content is
+//! saved in a log first.
 //!
-//! Each node above a change is touched once in each direction. Nothing here fails: what could be
-//! wrong with a batch is checked before.
+//! The items of one level are independent of each other. So the next level's nodes are prefetched
+//! while the changes are divided, and the batch's cache misses overlap.
+//!
+//! *Ascent.* This phase runs from the deepest level up. It removes a node that has no children
+//! left, and replaces a node that has one by that child. It adjusts the sums by the changes below,
+//! and hashes many nodes at a time. It does not prefetch the next partition's nodes, because that
+//! was slower in measurements.
+//!
+//! Each node above a change is touched once in each direction. Nothing here can fail, because the
+//! batch has been validated before.
 
 #![allow(
     clippy::indexing_slicing,
@@ -21,7 +28,7 @@
               2^32 items"
 )]
 
-use crate::cell::{Named, Ref};
+use crate::cell::{Ref, Target};
 use crate::entry::Leaf;
 use crate::partition::Partition;
 use crate::stream::Stream;
@@ -29,18 +36,18 @@ use smt_trie_proof::{Block, Hash, Key};
 use std::cmp::Ordering;
 use std::ops::Range;
 
-/// Items that descend at a time, before what they hand down is fetched. Memory is asked for in
-/// bursts: the processor waits for the translation of each address, and only for what stands close
-/// together in the program at once.
+/// The number of items that descend before their children are prefetched together. Each prefetch
+/// stalls while the processor translates its address. The processor can overlap these stalls only
+/// if the prefetch instructions are close together.
 const DESCEND_ITEMS: usize = 8;
-/// Items that ascend at a time: four groups of the hash kernel's lanes, whose inputs fit the
-/// first-level cache.
+/// The number of items that are hashed together on the way up. That fills the hash kernel's SIMD
+/// lanes four times, and the inputs still fit the first-level cache.
 const ASCEND_ITEMS: usize = 64;
 
-/// The changes of a batch, by position.
+/// Access to the changes of a batch by their position in it.
 pub(crate) trait Batch: Sync {
     fn key(&self, position: u32) -> &Key;
-    /// Value and sum to put; `None` removes.
+    /// Returns the value and sum to store, or `None` if the change removes its key.
     fn leaf(&self, position: u32) -> Option<(&[u8], u64)>;
     /// Asks the processor to fetch a change that is needed soon.
     fn prefetch(&self, position: u32);
@@ -63,7 +70,7 @@ impl<V: AsRef<[u8]> + Sync> Batch for [(Key, Option<Leaf<V>>)] {
     }
 }
 
-/// A change by the beginning of its key, ready to be sorted.
+/// A compact, sortable reference to one change of a batch.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Change {
     /// First 40 trits of the key.
@@ -72,20 +79,22 @@ pub(crate) struct Change {
     pub(crate) position: u32,
 }
 
-/// A slot on the way down and up.
+/// A slot that the batch reaches, with its state during the descent and the ascent.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Item {
-    /// What stands in the slot: before the batch on the way down, after it on the way up.
+    /// The slot's content: the old one on the way down, and the new one on the way up.
     pub(crate) at: Ref,
-    /// Item of the level above whose node this is a child of, and which.
+    /// The index of the parent's item in the level above. `turn` is which child of that parent this
+    /// slot is.
     pub(crate) parent: u32,
     pub(crate) turn: u8,
     /// Depth of the slot.
     pub(crate) slot: u8,
-    /// Changes that go here.
+    /// The changes that fall below this slot are `from..to` of the sorted changes.
     pub(crate) from: u32,
     pub(crate) to: u32,
-    /// What the batch adds to the sum of the slot, modulo 2^64: exact, as both sums fit u64.
+    /// The change of the slot's sum, modulo 2^64. Adding it with wrapping is exact, because the old
+    /// and the new sum both fit a u64.
     pub(crate) delta: u64,
 }
 
@@ -95,10 +104,10 @@ impl Item {
     }
 }
 
-/// Memory that updates use again and again.
+/// Buffers that are reused from one update to the next.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Scratch {
-    /// Items of every level of one partition, its slot first.
+    /// The items of each level of one partition, starting at its root.
     levels: Vec<Vec<Item>>,
     buffers: Buffers,
 }
@@ -111,14 +120,17 @@ pub(crate) struct Buffers {
 }
 
 impl Partition {
-    /// Applies `changes`, sorted by key; all keys belong here and none comes twice.
+    /// Applies `changes` to this partition. They must be sorted by key, without duplicates, and all
+    /// belong to this partition.
     pub(crate) fn apply<B: Batch + ?Sized>(
         &mut self,
         changes: &mut [Change],
         batch: &B,
         scratch: &mut Scratch,
     ) {
-        // The log is written past the caches; nothing below reads it.
+        // Old node contents are logged with non-temporal stores, which must be followed by a fence
+        // before anything reads them. This guard issues the fence when it is dropped. The code
+        // below never reads that log.
         let _stream = Stream::open();
         let Scratch { levels, buffers } = scratch;
         let (at, slot, to) = (self.root.at, self.slot, changes.len() as u32);
@@ -151,22 +163,24 @@ impl Partition {
         }
     }
 
-    /// Asks the processor to fetch what items need on their way down.
+    /// Prefetches the cells and changes that `items` will need when they descend.
     #[inline]
     fn fetch<B: Batch + ?Sized>(&self, items: &[Item], changes: &[Change], batch: &B) {
         for item in items {
             self.prefetch(item.at);
         }
         for item in items {
-            if !matches!(item.at.named(), Named::Node(_)) && item.from < item.to {
-                // What is put there is needed as soon.
+            if !matches!(item.at.target(), Target::Node(_)) && item.from < item.to {
+                // The slot is a leaf or empty, so the next step also reads the change's key and
+                // value.
                 batch.prefetch(changes[item.from as usize].position);
             }
         }
     }
 }
 
-/// Changes in the order of their keys.
+/// Compares two changes by their keys. The full keys are read only if their first 40 trits are
+/// equal.
 #[inline]
 pub(crate) fn order<B: Batch + ?Sized>(a: &Change, b: &Change, batch: &B) -> Ordering {
     a.head.cmp(&b.head).then_with(|| batch.key(a.position).cmp(batch.key(b.position)))

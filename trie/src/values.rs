@@ -1,5 +1,5 @@
-//! Values that do not fit their leaf's cell. Those of up to 64 bytes, such as hashes, need no
-//! allocation of their own.
+//! Storage for values that are too long for their leaf's cell. Values of up to 64 bytes, such as
+//! hashes, go into slabs and need no allocation of their own.
 
 #![allow(
     clippy::indexing_slicing,
@@ -9,7 +9,7 @@
 
 use crate::slab::Slab;
 
-/// Names a value among [`Values`].
+/// A reference to a value in [`Values`]. The length determines which store the number refers to.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ValueRef {
     pub(crate) number: u32,
@@ -85,7 +85,7 @@ impl Values {
     }
 }
 
-/// At most `N` bytes, followed by zeros.
+/// Pads `bytes`, which must not be longer than `N`, with zeros to `N` bytes.
 #[inline]
 pub(crate) fn padded<const N: usize>(bytes: &[u8]) -> [u8; N] {
     let mut padded = [0; N];

@@ -1,6 +1,10 @@
-//! A trie at one moment: now, or at an epoch that is retained.
+//! Read-only access to one state of a trie: the current one, or that of a retained epoch.
+//!
+//! A trie consists of *partitions*, which are the subtrees for the keys' first few trits (base-3
+//! digits), and a few nodes above them. A *slot* is a position in the trie. A node whose skipped
+//! prefix is too long for the hash format is presented as a *chain* of two nodes.
 
-use crate::cell::{Named, NodeCell, Ref, span};
+use crate::cell::{NodeCell, Ref, Target, span};
 use crate::entry::Entry;
 use crate::levels::{Levels, short_skip};
 use crate::partition::Partition;
@@ -17,7 +21,7 @@ pub struct View<'a> {
     pub(crate) settings: &'a Settings,
     pub(crate) partitions: &'a [Partition],
     pub(crate) top: &'a Top,
-    /// `None` is now.
+    /// The retained epoch that this view reads, or `None` for the current state.
     pub(crate) epoch: Option<u64>,
 }
 
@@ -28,7 +32,7 @@ impl std::fmt::Debug for View<'_> {
 }
 
 impl<'a> View<'a> {
-    /// The commitment to all keys, values and sums. Cost: none, it is kept.
+    /// Returns the commitment to all keys, values and sums. It is cached, so this costs nothing.
     pub fn root(&self) -> Root {
         self.top.root
     }
@@ -43,7 +47,7 @@ impl<'a> View<'a> {
         self.top.len == 0
     }
 
-    /// What `key` maps to.
+    /// Returns the value and sum of `key`, if it is present.
     pub fn get(&self, key: &Key) -> Option<Entry<'a>> {
         let head = leading_trits(key);
         let part = self.partition_of_head(head);
@@ -56,13 +60,13 @@ impl<'a> View<'a> {
         Some(Entry { value: partition.value(leaf), sum: leaf.sum })
     }
 
-    /// All keys in key order.
+    /// Iterates over all entries in key order.
     pub fn iter(&self) -> impl Iterator<Item = (&'a Key, Entry<'a>)> + use<'a> {
         self.iter_from(Key::default())
     }
 
-    /// The keys that are not less than `first`, in key order. Cost of finding the first: a walk
-    /// down each partition before it.
+    /// Iterates in key order over the entries from the key `first` on. Finding the start costs one
+    /// walk down each partition before it.
     pub fn iter_from(&self, first: Key) -> impl Iterator<Item = (&'a Key, Entry<'a>)> + use<'a> {
         let view = *self;
         let filled = self.top.parts.iter().enumerate().filter(|(_, root)| root.len > 0);
@@ -77,13 +81,13 @@ impl<'a> View<'a> {
         smt_trie_proof::prove(self, key)
     }
 
-    /// The way to `key` with the sums of all siblings, for
-    /// [`verify_sums`](smt_trie_proof::verify_sums).
+    /// Proves that the sums on the path to `key` add up, for
+    /// [`verify_sums`](smt_trie_proof::verify_sums). The proof includes the sums of all siblings.
     pub fn prove_sums(&self, key: &Key) -> Vec<u8> {
         smt_trie_proof::prove_sums(self, key)
     }
 
-    /// The partition of a key that begins with `head`.
+    /// Returns the index of the partition for a key whose first 40 trits are `head`.
     #[allow(
         clippy::arithmetic_side_effects,
         clippy::cast_possible_truncation,
@@ -101,7 +105,8 @@ impl<'a> View<'a> {
         self.partitions.get(part).expect("partitions are named by numbers that they have")
     }
 
-    /// The cell of an inner node and, where it is not above the partitions, its partition.
+    /// Looks up the inner node `number` in the slot `at`. Returns its cell, and its partition
+    /// unless the node is above the partitions.
     fn cell(&self, at: At, number: u32) -> Option<(&'a NodeCell, Option<&'a Partition>)> {
         match at.part {
             None => Some((self.top.nodes.get(usize::try_from(number).ok()?)?, None)),
@@ -112,10 +117,12 @@ impl<'a> View<'a> {
         }
     }
 
-    /// A slot above the partitions, or that of a partition.
+    /// Returns the handle for the slot at depth `slot`, whose content is `at`. `at` must come from
+    /// the nodes above the partitions. Those nodes store a partition as a reference to a leaf, so
+    /// for such a reference the handle points to the partition's root.
     fn enter(&self, at: Ref, slot: u8) -> At {
         let above = At { part: None, at, slot, lower: false, moments: Moments::NOW };
-        let Named::Leaf(number) = at.named() else { return above };
+        let Target::Leaf(number) = at.target() else { return above };
         let Ok(part) = usize::try_from(number) else { return above };
         let at = self.top.parts.get(part).map_or(Ref::NOTHING, |root| root.at);
         let moments = self.partition(part).moments(self.epoch);
@@ -123,26 +130,29 @@ impl<'a> View<'a> {
     }
 }
 
-/// Names a slot of a [`View`].
+/// A handle for one slot of a [`View`].
 #[derive(Clone, Copy, Debug)]
 pub struct At {
-    /// `None` above the partitions.
+    /// The index of the slot's partition, or `None` above the partitions.
     part: Option<usize>,
     at: Ref,
     slot: u8,
-    /// The second node of a long skip.
+    /// Whether this is the lower node of a chain.
     lower: bool,
-    /// When what stands there is to be seen, for its partition.
+    /// The positions in the partition's logs of old node contents at which this view's version was
+    /// retained. They select the version.
     moments: Moments,
 }
 
 impl At {
+    /// Whether the skip of `cell` in this slot is too long for one node of the hash format.
     fn has_chain(&self, cell: &NodeCell) -> bool {
         cell.branch.saturating_sub(self.slot) > SKIP_TRITS_MAX
     }
 }
 
-/// The prefix of a node's keys, from whose cell it cannot be read.
+/// Returns the path of some key below `cell`, for a node whose prefix is longer than the cell
+/// stores.
 fn path(at: At, cell: &NodeCell, partition: Option<&Partition>) -> KeyPath {
     partition.expect("prefixes above partitions have at most 40 trits").path_below(cell, at.moments)
 }
@@ -160,16 +170,16 @@ impl Nodes for View<'_> {
 
     #[inline]
     fn open(&self, at: At) -> Slot<'_> {
-        match at.at.named() {
-            Named::Nothing => Slot::Empty,
-            Named::Leaf(number) => {
+        match at.at.target() {
+            Target::Nothing => Slot::Empty,
+            Target::Leaf(number) => {
                 let Some(part) = at.part else { return Slot::Empty };
                 let partition = self.partition(part);
                 let leaf = partition.leaf_at(number, at.moments.leaves);
                 let value = partition.value(leaf);
                 Slot::Leaf(LeafNode { slot: at.slot, key: &leaf.key, value, sum: leaf.sum })
             }
-            Named::Node(number) => {
+            Target::Node(number) => {
                 let Some((cell, partition)) = self.cell(at, number) else { return Slot::Empty };
                 Slot::Inner(match short_skip(cell, cell.branch.saturating_sub(at.slot)) {
                     Some(skip) => {
@@ -187,7 +197,7 @@ impl Nodes for View<'_> {
     #[inline]
     fn child(&self, at: At, turn: u8) -> At {
         let nothing = At { at: Ref::NOTHING, ..at };
-        let Named::Node(number) = at.at.named() else { return nothing };
+        let Target::Node(number) = at.at.target() else { return nothing };
         let Some((cell, partition)) = self.cell(at, number) else { return nothing };
         if at.has_chain(cell) && !at.lower {
             let on = path(at, cell, partition).trit(at.slot.saturating_add(SKIP_TRITS_MAX));

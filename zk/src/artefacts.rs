@@ -1,16 +1,26 @@
-//! The files of a compiled circuit and its keys. The keys may be in another folder, because an
-//! installed circuit is read-only.
+//! Reads and writes the files of a compiled circuit and its keys. The keys may be in another
+//! folder, because an installed circuit is read-only.
 //!
-//! | file | what | made by |
+//! A network either has its *own key*, or uses the *development key*, which anybody can derive from
+//! a public seed.
+//!
+//! | file | contents | made by |
 //! | --- | --- | --- |
-//! | `NAME.r1cs` | the constraints; their hash is the one in `circuits/hashes.json` | `scripts/generate circuits --instance NAME` |
-//! | `NAME.wasm` | the witness program | the same |
-//! | `NAME.r1cs.br` | the constraints in Brotli, which a release has instead of `NAME.r1cs` | `node/package/share` |
-//! | `NAME-VK.key`, `NAME-VK.vk` | a network's own key, and the verifying key in it (296 bytes); VK: the first digits of its hash | `smt-node zk import` or `zk setup` |
-//! | `NAME-CONSTRAINTS.key` | the development key: ark-groth16's uncompressed bytes, then their BLAKE3; CONSTRAINTS: the first digits of the constraints' hash | the first prover |
+//! | `NAME.r1cs` | the constraints, whose hash is listed in `circuits/hashes.json` | `scripts/generate circuits --instance NAME` |
+//! | `NAME.wasm` | the witness program | the same command |
+//! | `NAME.r1cs.br` | the constraints compressed with Brotli, which a release has instead of `NAME.r1cs` | `node/package/share` |
+//! | `NAME-VK.key`, `NAME-VK.vk` | a network's own proving key, and its verifying key (296 bytes) | `smt-node zk import` or `zk setup` |
+//! | `NAME-CONSTRAINTS.key` | the development key: ark-groth16's uncompressed bytes, then their BLAKE3 | the first prover |
 //!
-//! Neither the witness program nor the key need be trusted. Each witness is checked against all
+//! `VK` and `CONSTRAINTS` stand for the first hex digits of the hash of the verifying key and of
+//! the constraints.
+//!
+//! Neither the witness program nor the key has to be trusted. Each witness is checked against all
 //! constraints, and a proof under another key does not verify.
+//!
+//! A release contains the compiled circuits, because compiling needs Node and takes minutes, and
+//! constraints compress well. It contains no keys, because a proving key has 400 MB and does not
+//! compress.
 
 use crate::prover::{ProveError, Prover, compressed, fits};
 use crate::r1cs::R1cs;
@@ -25,41 +35,42 @@ use std::fs::{self, File};
 use std::io::{self, BufReader, Read as _, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 
-/// Seed of the development keys. **Anybody can make these keys and prove anything with them.**
+/// The seed of the development keys. **Anybody can make these keys and prove anything with them.**
 pub const INSECURE_SEED: [u8; 32] = *b"smt-node insecure development k1";
 
-/// Constraints and hashes of all instances.
+/// The JSON file that lists the constraint count and the hash of every circuit.
 const HASHES: &str = include_str!("../../circuits/hashes.json");
 
-/// Why there is no prover.
+/// The reason why a circuit or its key cannot be loaded or saved.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ArtefactError {
-    /// A file that cannot be read or written.
+    /// A file cannot be read or written.
     #[error("{} {}", operation, file.display())]
     File {
-        /// What was tried.
+        /// The operation that failed, such as "reading".
         operation: &'static str,
-        /// On what.
+        /// The path of the file.
         file: PathBuf,
-        /// Why.
+        /// The underlying error.
         #[source]
         source: io::Error,
     },
-    /// The constraints of another circuit, or of another version of it.
+    /// The file holds the constraints of another circuit, or of another version of this circuit.
     #[error("{} is not the circuit of this version of the program: its SHA-256 is {got}, it should be {want}", file.display())]
     Other {
         /// The constraints' file.
         file: PathBuf,
-        /// Its hash.
+        /// The hash of the file's contents.
         got: String,
         /// The hash in `circuits/hashes.json`.
         want: String,
     },
-    /// A network's own key is missing. It cannot be made again.
+    /// A network's own key is missing or damaged. Unlike a development key, it cannot be
+    /// regenerated.
     #[error("{} is missing or damaged; copy it from the network's coordinator, or make it from a ceremony's file with smt-node zk import", .0.display())]
     NoKey(PathBuf),
-    /// The constraints, the program or the key.
+    /// The constraints, the witness program or the key are invalid.
     #[error(transparent)]
     Prove(#[from] ProveError),
 }
@@ -67,28 +78,28 @@ pub enum ArtefactError {
 /// Progress of [`open`].
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Progress {
-    /// Files are read.
+    /// The files are being read.
     Reading,
-    /// The key is made, for the first time; what part of it is done, 0 to 1.
+    /// The development key is being generated. The value is the fraction done, from 0 to 1.
     MakingKey(f64),
-    /// The new key cannot be written, so it is made again next time.
+    /// The new key could not be written, so it will be generated again next time.
     KeyNotKept(io::ErrorKind),
 }
 
-/// The hash that `circuits/hashes.json` has for an instance.
+/// Returns the hash of the constraints that `circuits/hashes.json` lists for the circuit `name`.
 fn hash_of(name: &str) -> Option<&'static str> {
     let (_, instance) = HASHES.split_once(&format!("\"{name}\": {{"))?;
     let (_, hash) = instance.split_once("\"r1cs\": \"")?;
     hash.split('"').next()
 }
 
-/// Whether this version of the program has a circuit of this name.
+/// Returns whether this version of the software has a circuit with this name.
 #[must_use]
 pub fn is_known(name: &str) -> bool {
     hash_of(name).is_some()
 }
 
-/// Whether a folder has this compiled circuit. Nothing is read.
+/// Returns whether `folder` has a constraints file for this circuit, without reading the file.
 #[must_use]
 pub fn is_there(folder: &Path, name: &str) -> bool {
     ["r1cs", "r1cs.br"].iter().any(|kind| folder.join(format!("{name}.{kind}")).is_file())
@@ -110,9 +121,10 @@ fn unpack(file: &Path) -> Result<Vec<u8>, ArtefactError> {
     Ok(bytes)
 }
 
-/// The file of a development key. Its name has the circuit's hash, since a key of other constraints
-/// may have the same length.
-fn of_constraints(folder: &Path, name: &str) -> PathBuf {
+/// Returns the path of a circuit's development key. The file name includes the hash of the
+/// constraints. Otherwise a key for another version of the circuit could be loaded by mistake,
+/// because loading checks only that the key has the right size.
+fn development_key_file(folder: &Path, name: &str) -> PathBuf {
     let constraints = hash_of(name).and_then(|hash| hash.get(..8)).unwrap_or_default();
     folder.join(format!("{name}-{constraints}.key"))
 }
@@ -130,8 +142,8 @@ fn make_key(
     Ok(key)
 }
 
-/// The development key of a circuit, made if the folder has none that is whole. `r1cs`: its
-/// constraints.
+/// Loads the development key for the circuit `name`, whose constraints are `r1cs`. If `folder` has
+/// no intact key, generates one and saves it there.
 ///
 /// # Errors
 /// [`ArtefactError`].
@@ -141,12 +153,13 @@ pub fn development_key(
     r1cs: &R1cs,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<ProvingKey<Bn254>, ArtefactError> {
-    let file = of_constraints(folder, name);
+    let file = development_key_file(folder, name);
     let kept = read_key(&file).filter(|key| fits(key, r1cs).is_ok());
     kept.map_or_else(|| make_key(&file, r1cs, progress), Ok)
 }
 
-/// The development key of a circuit that is too small for a file to be worth it.
+/// Generates the development key in memory, for a circuit so small that a file is not worth
+/// keeping.
 ///
 /// # Errors
 /// [`ProveError::Groth16`].
@@ -154,13 +167,14 @@ pub fn insecure_key(r1cs: &R1cs) -> Result<ProvingKey<Bn254>, ProveError> {
     Ok(setup::key(r1cs, &INSECURE_SEED, &mut |_| {})?)
 }
 
-/// The file without its ending that keeps a network's own key with this hash.
-fn of_network(folder: &Path, name: &str, vk_hash: &Field) -> PathBuf {
+/// Returns the path, without extension, of the files for the network's own key whose verifying key
+/// has the hash `vk_hash`.
+fn network_key_file(folder: &Path, name: &str, vk_hash: &Field) -> PathBuf {
     folder.join(format!("{name}-{}", hex(vk_hash.as_bytes().get(..4).unwrap_or_default())))
 }
 
-/// Keeps a network's own key for provers of this circuit, and its verifying key for a genesis;
-/// names the latter's file.
+/// Saves a network's own key as two files: the proving key for provers, and the verifying key for a
+/// genesis. Returns the path of the verifying key.
 ///
 /// # Errors
 /// [`ArtefactError::File`].
@@ -175,24 +189,26 @@ pub fn keep(
         move |source| ArtefactError::File { operation: "writing", file, source }
     };
     let [proving, verifying] =
-        ["key", "vk"].map(|kind| of_network(folder, name, vk_hash).with_extension(kind));
+        ["key", "vk"].map(|kind| network_key_file(folder, name, vk_hash).with_extension(kind));
     write_key(&proving, key).map_err(failed(&proving))?;
     fs::write(&verifying, compressed(&key.vk)).map_err(failed(&verifying))?;
     Ok(verifying)
 }
 
-/// The constraints of a circuit, if they are those of this version of the program.
+/// Loads a circuit's constraints, and verifies that their hash is the one that this version of the
+/// software expects.
 ///
 /// # Errors
 /// [`ArtefactError`].
 pub fn r1cs(folder: &Path, name: &str) -> Result<R1cs, ArtefactError> {
     let (bytes, file) = unchecked_r1cs_file(folder, name)?;
-    let (checked, r1cs) = side_by_side(|| check_hash(&bytes, file, name), || R1cs::read(&bytes));
+    let (checked, r1cs) = in_parallel(|| check_hash(&bytes, file, name), || R1cs::read(&bytes));
     checked?;
     Ok(r1cs.map_err(ProveError::from)?)
 }
 
-/// The same as the bytes of an `.r1cs` file.
+/// Returns the bytes of a circuit's `.r1cs` file, unpacked if necessary, after verifying their
+/// hash.
 ///
 /// # Errors
 /// [`ArtefactError`].
@@ -216,9 +232,11 @@ fn check_hash(bytes: &[u8], file: PathBuf, name: &str) -> Result<(), ArtefactErr
     Ok(())
 }
 
-/// Opens a circuit's prover, with the network's own key that has this hash or else the development
-/// key, which is made if the folder `keys` has none that is whole. Memory and cost: as of
-/// [`Prover`], and for the key some 50 µs a constraint.
+/// Loads the prover for the circuit `name` from `folder`, with a key from the folder `keys`.
+///
+/// `own` is the hash of the network's own verifying key. If it is `None`, the development key is
+/// used, and is generated if `keys` has no intact copy. Generating it takes about 50 µs per
+/// constraint. See [`Prover`] for the memory and time that proving needs.
 ///
 /// # Errors
 /// [`ArtefactError`].
@@ -231,10 +249,10 @@ pub fn open(
 ) -> Result<Prover, ArtefactError> {
     progress(Progress::Reading);
     let key_file = match own {
-        Some(vk_hash) => of_network(keys, name, vk_hash).with_extension("key"),
-        None => of_constraints(keys, name),
+        Some(vk_hash) => network_key_file(keys, name, vk_hash).with_extension("key"),
+        None => development_key_file(keys, name),
     };
-    let (key, r1cs) = side_by_side(|| read_key(&key_file), || self::r1cs(folder, name));
+    let (key, r1cs) = in_parallel(|| read_key(&key_file), || self::r1cs(folder, name));
     let (r1cs, program) = (r1cs?, folder.join(format!("{name}.wasm")));
     let program = WitnessProgram::of_file(&program, &read(&program)?).map_err(ProveError::from)?;
     let key = match key.filter(|key| fits(key, &r1cs).is_ok()) {
@@ -245,11 +263,12 @@ pub fn open(
     Ok(Prover::new(r1cs, program, key)?)
 }
 
-/// Reads a key; `None` if it is missing or damaged. The hash replaces a check of all points, which
-/// would take minutes.
+/// Reads a proving key, or returns `None` if the file is missing or damaged. Damage is detected by
+/// the hash at the end of the file, because validating all points would take minutes.
 #[must_use]
 pub fn read_key(file: &Path) -> Option<ProvingKey<Bn254>> {
-    // Two passes, so that the file need not be in memory beside the key and the constraints.
+    // Read the file twice, to hash it and then to decode it, so that its bytes need not be in
+    // memory along with the key and the constraints.
     let mut file = File::open(file).ok()?;
     let length = file.metadata().ok()?.len().checked_sub(32)?;
     let got = blake3::Hasher::new().update_reader((&file).take(length)).ok()?.finalize();
@@ -263,7 +282,8 @@ pub fn read_key(file: &Path) -> Option<ProvingKey<Bn254>> {
         .ok()
 }
 
-/// Writes to another name first, so that a killed prover leaves no incomplete key.
+/// Writes a proving key followed by its hash. The bytes go to a temporary file that is then
+/// renamed, so a killed prover leaves no incomplete key.
 fn write_key(file: &Path, key: &ProvingKey<Bn254>) -> io::Result<()> {
     let mut bytes = Vec::with_capacity(key.uncompressed_size().saturating_add(32));
     key.serialize_uncompressed(&mut bytes).map_err(|error| io::Error::other(error.to_string()))?;
@@ -271,20 +291,21 @@ fn write_key(file: &Path, key: &ProvingKey<Bn254>) -> io::Result<()> {
     bytes.extend(hash.as_bytes());
     let part = file.with_extension("part");
     file.parent().map_or(Ok(()), fs::create_dir_all)?;
-    // Provers share the folder, and must not truncate or rename each other's part. Some file
-    // systems have no locks.
-    let _turn = File::open(file.with_file_name(".")).inspect(|folder| drop(folder.lock()));
+    // Lock the folder, because provers share it and must not truncate or rename each other's
+    // temporary file. A failure to lock is ignored, because some file systems have no locks.
+    let _lock = File::open(file.with_file_name(".")).inspect(|folder| drop(folder.lock()));
     let mut out = File::create(&part)?;
-    // A part must not keep a full disk full.
+    // Remove the temporary file after a failure, so that it does not keep a full disk full.
     out.write_all(&bytes)
         .and_then(|()| out.sync_all())
         .inspect_err(|_| drop(fs::remove_file(&part)))?;
     fs::rename(part, file)
 }
 
-/// Like `rayon::join`, but also if the pool has one thread, as on two cores. For a few seconds of
-/// reading, which the first proof waits for.
-fn side_by_side<A: Send, B>(one: impl FnOnce() -> A + Send, other: impl FnOnce() -> B) -> (A, B) {
+/// Runs two closures in parallel, to shorten the few seconds of reading files before the first
+/// proof. `rayon::join` would run them one after the other if its pool has only one thread, as it
+/// does on a machine with two cores.
+fn in_parallel<A: Send, B>(one: impl FnOnce() -> A + Send, other: impl FnOnce() -> B) -> (A, B) {
     std::thread::scope(|scope| {
         let (one, other) = (scope.spawn(one), other());
         (one.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)), other)

@@ -1,42 +1,47 @@
-//! Polynomials between their coefficients and their values, in the two indices that a quotient
-//! takes them.
+//! The FFTs that a Groth16 prover needs for its quotient polynomial.
 //!
-//! The *domain* is the group of n-th roots of 1, n a power of two; its *odd coset* has the n-th
-//! roots of -1. Both follow from dividing: a polynomial modulo X^2m - s^2 gives its remainders
-//! modulo X^m - s and X^m + s, down to single values. So one table of roots serves all steps of
-//! both, a block of a step takes one root, and values come in the order in which the remainders do:
-//! with the bits of their indices reversed.
+//! The *domain* is the group of n-th roots of 1, where n is a power of two. Its *odd coset*
+//! consists of the n-th roots of -1. The prover knows a polynomial's values on the domain, and
+//! needs those on the odd coset.
 //!
-//! Source: Gentleman and Sande (1966); as remainders: Fiduccia, "Polynomial evaluation via the
-//! division algorithm" (1972).
+//! Both FFTs are computed by repeated division. A polynomial modulo X^2m - s^2 is split into its
+//! remainders modulo X^m - s and X^m + s, until only single values are left. Each such split is a
+//! *block*, and needs just one root s. The blocks form a binary tree in which block b has the
+//! children 2b and 2b + 1. The FFT over the domain starts at block 0, and that over the odd coset
+//! at block 1, so one table of roots serves both. The values come out in the order of the
+//! remainders, which is bit-reversed.
+//!
+//! Source: Gentleman and Sande (1966). For the view as remainders: Fiduccia, "Polynomial evaluation
+//! via the division algorithm" (1972).
 
 #![allow(clippy::arithmetic_side_effects, reason = "elements have no overflow")]
 
 use ark_bn254::Fr;
 use ark_ff::{AdditiveGroup as _, FftField as _, Field as _};
 
-/// Blocks below this are worked on by one thread.
+/// The shortest half of a block for which the two halves are processed on separate threads.
 const PARALLEL_MIN: usize = 1 << 14;
 
-/// The roots for one n.
+/// The precomputed roots for FFTs of one size n.
 pub(crate) struct Domain {
-    /// s for every block: of the domain at 0, then 2b and 2b + 1 below b; of the odd coset the same
-    /// from 1.
+    /// The root s of each block, indexed by the block's number.
     roots: Vec<Fr>,
     size_inverse: Fr,
 }
 
 impl Domain {
-    /// For polynomials of up to `count` coefficients; `None` for more than BN254 has roots for.
-    /// Memory: 32 bytes a coefficient.
+    /// Precomputes the roots for polynomials of up to `count` coefficients, which takes 32 bytes
+    /// per coefficient. Returns `None` if BN254's scalar field has no roots of unity for that size.
     pub(crate) fn new(count: usize) -> Option<Domain> {
         let size = count.checked_next_power_of_two()?;
-        // Of the odd coset; without it there is no table to make room for.
+        // The odd coset needs a 2n-th root of unity. Check that it exists before allocating the
+        // table.
         Fr::get_root_of_unity(u64::try_from(size).ok()?.checked_mul(2)?)?;
         let mut roots = Vec::with_capacity(size);
         roots.push(Fr::ONE);
         while roots.len() < size {
-            // A quarter of a turn for block 1, an eighth and three for 2 and 3, …
+            // Each pass doubles the table. As angles on the unit circle, block 1 gets 1/4 of a
+            // turn, blocks 2 and 3 get 1/8 and 3/8, and so on.
             let turn = Fr::get_root_of_unity(u64::try_from(roots.len()).ok()?.checked_mul(4)?)?;
             for index in 0..roots.len() {
                 let root = roots.get(index).map_or(Fr::ONE, |root| *root * turn);
@@ -47,24 +52,25 @@ impl Domain {
         Some(Domain { roots, size_inverse })
     }
 
-    /// Number of coefficients and of values.
+    /// Returns n, the number of coefficients and of values.
     pub(crate) fn size(&self) -> usize {
         self.roots.len()
     }
 
-    /// 1 / n.
+    /// Returns 1 / n.
     pub(crate) fn size_inverse(&self) -> Fr {
         self.size_inverse
     }
 
-    /// Values on the domain, the bits of their indices reversed, become those on the odd coset,
-    /// times n.
+    /// Replaces a polynomial's values on the domain with n times its values on the odd coset. Both
+    /// are in bit-reversed order.
     pub(crate) fn to_odd_coset(&self, values: &mut [Fr]) {
         self.combine(values, 0);
         self.divide(values, 1);
     }
 
-    /// n times the coefficients of a remainder, from its values.
+    /// Computes the inverse FFT of a block in place. It turns the values of a remainder into its
+    /// coefficients, multiplied by the number of values.
     fn combine(&self, values: &mut [Fr], block: usize) {
         let Some((low, high)) = halves(values) else { return };
         in_parallel(low, high, |half, side| self.combine(half, 2 * block + side));
@@ -73,7 +79,8 @@ impl Domain {
                 (*low, *high) = (*low + *high, *low - *high);
             }
         } else {
-            // 1 / s is -s of the block that lies opposite on its step.
+            // No table of inverses is needed: 1 / s is the negated root of the block at the
+            // mirrored position on the same level of the tree.
             let opposite = 3 * (1usize << block.ilog2()) - 1 - block;
             let root = self.roots.get(opposite).copied().unwrap_or(Fr::ZERO);
             for (low, high) in low.iter_mut().zip(high) {
@@ -82,7 +89,8 @@ impl Domain {
         }
     }
 
-    /// Values from the coefficients of a remainder.
+    /// Computes the FFT of a block in place. It turns the coefficients of a remainder into its
+    /// values.
     fn divide(&self, values: &mut [Fr], block: usize) {
         let Some((low, high)) = halves(values) else { return };
         let root = self.roots.get(block).copied().unwrap_or(Fr::ZERO);
@@ -94,7 +102,7 @@ impl Domain {
     }
 }
 
-/// Both halves; `None` for a single value.
+/// Splits `values` in half, or returns `None` if there is only one value.
 fn halves(values: &mut [Fr]) -> Option<(&mut [Fr], &mut [Fr])> {
     (values.len() > 1).then(|| values.split_at_mut(values.len() / 2))
 }
@@ -108,7 +116,7 @@ fn in_parallel(low: &mut [Fr], high: &mut [Fr], work: impl Fn(&mut [Fr], usize) 
     }
 }
 
-/// Exchanges values so that the bits of their indices are reversed. Their number is a power of two.
+/// Permutes `values` into bit-reversed order. Their number must be a power of two.
 pub(crate) fn reverse_bits<T>(values: &mut [T]) {
     let bits = values.len().trailing_zeros();
     for index in 0..values.len() {

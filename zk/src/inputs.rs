@@ -1,35 +1,37 @@
-//! Inputs of the templates, by name.
+//! Converts keys, signatures, committees and Merkle paths into the named inputs of the circom
+//! templates in `circuits/`.
 
 use smt_types::crypto::{Field, JubSecretKey};
 use smt_types::header::HeaderSignature;
 use smt_types::hierarchy::GlobalPath;
 use smt_types::{Committee, JubPublicKey, JubSignature};
 
-/// Inputs of one template: name, then its elements with the last index running fastest, as circom's
-/// witness programs take them. Each name once.
+/// The inputs of one template, as pairs of a name and its elements. Each name appears once. Arrays
+/// are flattened with the last index running fastest, as circom's witness programs expect.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Inputs(pub Vec<(&'static str, Vec<Field>)>);
 
-/// Why a record has no inputs: a value that no circuit input can hold.
+/// The reason why a record cannot be converted: it has a value that no circuit input can hold.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum InputError {
-    /// Bytes that are no curve point: a circuit takes coordinates.
+    /// The bytes do not encode a curve point, so they have no coordinates to pass to a circuit.
     #[error("{what} is no point of BabyJubJub")]
     Point {
-        /// Whose it is.
+        /// The name of the invalid key or point.
         what: &'static str,
     },
-    /// An S that is not even a field element; a valid one is below l, an eighth of that.
+    /// A signature's scalar S is not a field element. A valid S is even smaller: it is below the
+    /// subgroup's order l, about an eighth of the field's modulus.
     #[error("S is not below the field's modulus")]
     Scalar,
-    /// A signer that the committee lacks.
+    /// A signer is not a member of the committee.
     #[error("the committee has no replica {0}")]
     Signer(smt_types::ReplicaIndex),
 }
 
 impl Inputs {
-    /// Appends values to the input of this name. A new name comes last.
+    /// Appends values to the input `name`. If there is no such input yet, it is added at the end.
     pub(crate) fn put(&mut self, name: &'static str, values: impl IntoIterator<Item = Field>) {
         match self.0.iter_mut().find(|(other, _)| *other == name) {
             Some((_, all)) => all.extend(values),
@@ -60,7 +62,7 @@ fn point(what: &'static str, bytes: [u8; 32]) -> Result<[Field; 2], InputError> 
     Ok([x, y])
 }
 
-/// R's coordinates and S.
+/// Splits a signature (R, S) into the coordinates of the point R and the scalar S.
 fn parts(signature: &JubSignature) -> Result<([Field; 2], Field), InputError> {
     let (r, s) = signature.0.split_at(32);
     let mut bytes = [[0; 32]; 2];
@@ -71,11 +73,15 @@ fn parts(signature: &JubSignature) -> Result<([Field; 2], Field), InputError> {
     Ok((point("R", r)?, Field::from_bytes(s).map_err(|_| InputError::Scalar)?))
 }
 
-/// `EdDSAPoseidon` with `enabled` = 1: there is a witness iff [`JubPublicKey::verify`] says yes
-/// (but for 60 values of the challenge, see the template).
+/// Returns the inputs of the template `EdDSAPoseidon`, with `enabled` = 1.
+///
+/// The circuit accepts these inputs if and only if [`JubPublicKey::verify`] accepts the signature.
+/// The only exceptions are 60 values of the signature's challenge hash, which the template
+/// documents.
 ///
 /// # Errors
-/// [`InputError::Point`], [`InputError::Scalar`]. The native check refuses all of these.
+/// [`InputError::Point`] or [`InputError::Scalar`]. Native verification rejects these signatures
+/// too.
 pub fn signature(
     key: &JubPublicKey,
     message: &Field,
@@ -99,10 +105,10 @@ fn keys(committee: &Committee) -> Result<Vec<Field>, InputError> {
     Ok(points.collect::<Result<Vec<_>, _>>()?.concat())
 }
 
-/// `Committee(n)`, whose output is [`Committee::element`].
+/// Returns the inputs of the template `Committee(n)`, whose output is [`Committee::element`].
 ///
 /// # Errors
-/// [`InputError::Point`], never for a committee whose possession proofs were checked.
+/// [`InputError::Point`]. This cannot happen if the committee's proofs of possession were verified.
 pub fn committee(committee: &Committee) -> Result<Inputs, InputError> {
     let mut inputs = Inputs::default();
     let (high, low) = Field::from_digest_halves(&committee.digest());
@@ -111,7 +117,8 @@ pub fn committee(committee: &Committee) -> Result<Inputs, InputError> {
     Ok(inputs)
 }
 
-/// `pick`, `r` and `s` of the signatures given, in their order.
+/// Returns the inputs that describe `signatures`, in their order. For each signature, `pick`
+/// selects the signer's seat with a one-hot vector, and `r` and `s` hold the signature itself.
 pub(crate) fn signers(
     committee: &Committee,
     signatures: &[HeaderSignature],
@@ -131,10 +138,11 @@ pub(crate) fn signers(
     Ok(Inputs(vec![("pick", pick), ("r", r), ("s", s)]))
 }
 
-/// `Quorum(n, q)` with `enabled` = 1, for as many signatures as there are.
+/// Returns the inputs of the template `Quorum(n, q)`, with `enabled` = 1. Here q is the number of
+/// `signatures`.
 ///
 /// # Errors
-/// [`InputError`] for points, scalars and signers that do not exist.
+/// [`InputError`] if a point or a scalar is invalid, or if a signer is not in the committee.
 pub fn quorum(
     committee: &Committee,
     message: &Field,
@@ -148,9 +156,12 @@ pub fn quorum(
     Ok(inputs)
 }
 
-/// Stands for the committee and the signatures of a header that is carried over. The circuit
-/// ignores them, but still needs points as keys and different signers. They are constant, so that
-/// they cost the prover nothing in its next proof.
+/// Returns placeholder inputs for the committee and the signatures of a shard that keeps its old
+/// header.
+///
+/// The circuit does not verify these signatures, but it still needs curve points as keys, and
+/// distinct signers. The placeholders are constant, so that the prover can reuse its work on them
+/// in the next proof.
 pub(crate) fn no_signers(replicas: usize) -> Result<Inputs, InputError> {
     let key = point("a placeholder", *JubSecretKey::from_seed([0; 32]).public().as_bytes())?;
     let mut inputs = Inputs::default();
@@ -164,7 +175,7 @@ pub(crate) fn no_signers(replicas: usize) -> Result<Inputs, InputError> {
     Ok(inputs)
 }
 
-/// `TernaryPath(level)`, whose output is [`GlobalPath::root`].
+/// Returns the inputs of the template `TernaryPath(level)`, whose output is [`GlobalPath::root`].
 #[must_use]
 pub fn ternary_path(path: &GlobalPath, leaf: Field) -> Inputs {
     let mut index = path.shard.index();

@@ -1,11 +1,17 @@
-//! The circuit `Join`, natively (`circuits/lib/join.circom`). It shows:
+//! The native counterpart of the circuit `Join` (`circuits/lib/join.circom`), which combines the
+//! proofs of three triangles into a proof of their parent. The circuit proves that:
 //!
-//! 1. Three balanced claims are proven, all by `Step`s or all by `Join`s.
-//! 2. None of the three triangles has received more from another than that has sent.
-//! 3. The claim's origin and root are the nodes above theirs, and its sums are their sums.
+//! 1. Three claims are proven, all by `Step`s or all by `Join`s. Each claim is *balanced*, which
+//!    means that its proof has checked the sums of money.
+//! 2. None of the three triangles has received more from another than that one has sent.
+//! 3. The new claim's root and its *origin*, the root at genesis, are the Merkle parents of the
+//!    three roots and the three origins. Its sums are the totals of the three claims' sums.
 //!
-//! The circuit joins any three triangles, but only siblings in their order give an origin that a
-//! reader accepts.
+//! The circuit joins any three triangles, but only siblings in their proper order give an origin
+//! that a verifier accepts.
+//!
+//! A `Join` does not verify the previous `Join` of its triangle. Each `Step` verifies its
+//! predecessor, which already ties the committees to genesis.
 
 use crate::inputs::Inputs;
 use crate::keys::Keys;
@@ -15,18 +21,18 @@ use smt_types::ShardAddress;
 use smt_types::claim::{Claim, TriangleProof};
 use smt_types::header::flow_fields;
 
-/// What the proof of a larger triangle is made from.
+/// The data from which a `Join` proof is made.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Join {
-    /// The proofs of its three parts, in order. They may be of different ages.
+    /// The proofs of the triangle's three parts, in order. They may be of different ages.
     pub children: [TriangleProof; 3],
 }
 
 impl Join {
-    /// The triangle that the children make.
+    /// Returns the parent triangle of the three children.
     ///
     /// # Errors
-    /// [`StatementError::Siblings`] if they make none.
+    /// [`StatementError::Siblings`] unless they are the three parts of one triangle, in order.
     pub fn triangle(&self) -> Result<ShardAddress, StatementError> {
         let children = self.children.each_ref().map(|child| Some(child.triangle));
         let is_parent =
@@ -34,7 +40,8 @@ impl Join {
         self.children[0].triangle.parent().filter(is_parent).ok_or(StatementError::Siblings)
     }
 
-    /// Decides what the circuit decides, and returns its claim. Cost: three proofs.
+    /// Performs the circuit's checks natively, and returns the joined claim. This verifies three
+    /// proofs.
     ///
     /// # Errors
     /// [`StatementError`] with the first fault.
@@ -45,10 +52,10 @@ impl Join {
         Ok(claim)
     }
 
-    /// Checks it, and computes all inputs of the circuit.
+    /// Checks the join natively, and computes all inputs of the circuit.
     ///
     /// # Errors
-    /// [`StatementError`], as of [`Join::check`].
+    /// [`StatementError`], as for [`Join::check`].
     pub fn statement(&self, keys: &Keys) -> Result<Statement, StatementError> {
         let claim = self.check(keys)?;
         let mut inputs = self.body(keys);
@@ -58,8 +65,9 @@ impl Join {
         Ok(Statement { triangle: self.triangle()?, claim, inputs })
     }
 
-    /// The inputs of `JoinBody`: all but the hints for the three proofs. Nothing is checked, so
-    /// they may have no witness.
+    /// Returns the inputs of the template `JoinBody`. These are all inputs of `Join` except the
+    /// *hints*, the precomputed values with which the circuit verifies the three proofs. This
+    /// function checks nothing, so the circuit may reject the inputs.
     #[must_use]
     pub fn body(&self, keys: &Keys) -> Inputs {
         let claims = self.children.each_ref().map(|child| &child.claim);

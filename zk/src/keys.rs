@@ -1,4 +1,8 @@
-//! The two verifying keys of a network.
+//! A network's verifying keys for the two circuits, `Step` and `Join`, and the native verification
+//! of a triangle's proof.
+//!
+//! A claim's *origin* is the root over its triangle's headers at genesis. *Hints* are the extra
+//! inputs that a circuit needs to verify another proof.
 
 use crate::recursion::{self, KeyError};
 use crate::statement_error::StatementError;
@@ -10,7 +14,8 @@ use smt_types::claim::{Claim, Tiling, TriangleProof};
 use smt_types::crypto::{Field, poseidon};
 use std::sync::Arc;
 
-/// The verifying keys of `Step` and `Join`, and which triangles each is for. Clones share them.
+/// The verifying keys of `Step` and `Join`, with the tiling that assigns one of them to each
+/// triangle. Clones share the keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Keys {
     tiling: Tiling,
@@ -29,7 +34,8 @@ impl Eq for Key {}
 
 impl Key {
     fn read(bytes: &[u8]) -> Result<Arc<Key>, KeyError> {
-        // This checks that the points are in their groups.
+        // Reading the key this way checks that its points are in their groups, so the second
+        // decoding below can skip that check.
         let verifier = smt_verify::VerifyingKey::read(bytes)?;
         let points = VerifyingKey::deserialize_compressed_unchecked(bytes);
         let points = points.map_err(|_| smt_verify::KeyError::Malformed)?;
@@ -38,8 +44,8 @@ impl Key {
 }
 
 impl Keys {
-    /// Reads compressed keys. A network that one `Step` covers needs no key for `Join`. Cost: a
-    /// [`recursion::vk_hash`] for each.
+    /// Decodes the compressed verifying keys. A network that one `Step` covers needs no key for
+    /// `Join`. This computes a [`recursion::vk_hash`] for each key.
     ///
     /// # Errors
     /// [`KeyError`].
@@ -50,7 +56,7 @@ impl Keys {
         Ok(Keys { tiling, step: Key::read(step)?, join: join.map(Key::read).transpose()? })
     }
 
-    /// Which circuit proves which triangle.
+    /// Returns the tiling, which determines the circuit that proves each triangle.
     #[must_use]
     pub fn tiling(&self) -> Tiling {
         self.tiling
@@ -74,35 +80,37 @@ impl Keys {
         poseidon(&self.hashes())
     }
 
-    /// The public input of a claim's proof.
+    /// Returns the public input that a proof of `claim` has.
     #[must_use]
     pub fn public_input(&self, claim: &Claim) -> Field {
         claim.hash(self.tiling, &self.hash())
     }
 
-    /// The key for a triangle's proofs; `None` for a triangle that is smaller than a `Step`.
+    /// Returns the key that verifies a triangle's proofs, or `None` if the triangle is smaller than
+    /// a `Step`'s triangle.
     #[must_use]
     pub fn key(&self, triangle: ShardAddress) -> Option<&VerifyingKey<Bn254>> {
-        self.of(triangle).map(|key| &key.points)
+        self.key_for(triangle).map(|key| &key.points)
     }
 
-    /// Whether a proof is valid, and about the triangle whose root at genesis was `origin`. Cost:
-    /// some 3 ms.
+    /// Returns whether `proof` is valid, and is about the triangle whose root at genesis was
+    /// `origin`. This takes about 3 ms.
     ///
-    /// A valid proof may still show that money was made: see [`Claim::conserves`].
+    /// A valid proof may still show that money was created, so also check [`Claim::conserves`].
     #[must_use]
     pub fn verify(&self, proof: &TriangleProof, origin: &Field) -> bool {
         proof.claim.origin == *origin && self.check(proof).is_ok()
     }
 
-    /// Verifies a proof, whatever its origin.
+    /// Verifies a proof without checking the origin of its claim.
     pub(crate) fn check(&self, proof: &TriangleProof) -> Result<(), StatementError> {
-        let key = self.of(proof.triangle).ok_or(StatementError::Triangle(proof.triangle))?;
+        let key = self.key_for(proof.triangle).ok_or(StatementError::Triangle(proof.triangle))?;
         let is_valid = key.verifier.verify(&proof.proof, self.public_input(&proof.claim).to_ark());
         if is_valid { Ok(()) } else { Err(StatementError::Proof(proof.triangle)) }
     }
 
-    /// The hints with which a circuit verifies this proof of a triangle, or skips the verification.
+    /// Returns the hints with which a circuit verifies `proof` under the key for `triangle`. If
+    /// `proof` is `None`, returns the hints with which the circuit skips the verification.
     pub(crate) fn hints(
         &self,
         triangle: ShardAddress,
@@ -118,12 +126,13 @@ impl Keys {
         recursion::hints(key, proof.map(read).transpose()?).ok_or(StatementError::Proof(triangle))
     }
 
-    /// No key has the hash 0, so it stands for a missing one.
+    /// Returns the hashes of the keys of `Step` and `Join`. A missing `Join` key is represented by
+    /// 0, which is not the hash of any key.
     pub(crate) fn hashes(&self) -> [Field; 2] {
         [self.step_hash(), self.join_hash().unwrap_or_default()]
     }
 
-    fn of(&self, triangle: ShardAddress) -> Option<&Key> {
+    fn key_for(&self, triangle: ShardAddress) -> Option<&Key> {
         if self.tiling.is_step(triangle) {
             return Some(&self.step);
         }

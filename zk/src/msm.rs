@@ -1,18 +1,23 @@
-//! Multi-scalar multiplication, Σ sᵢ Pᵢ, of a key's points by a witness: Pippenger's method, tuned
-//! for witnesses.
+//! Multi-scalar multiplication, Σ sᵢ Pᵢ, of a proving key's points by a witness.
 //!
-//! - Most scalars are bits. Those that are 1 or -1 have no digits; their points are added up.
-//! - The same witness multiplies several rows of points: its digits are taken once.
-//! - Buckets are kept in affine coordinates. An addition then takes an inversion, but a batch of
-//!   additions shares one, and 6 products of coordinates are left instead of 10. A batch cannot add
-//!   to one bucket twice: what finds its bucket in the batch already goes to a second bucket beside
-//!   it, whose coordinates need no inversion. So does what the formula does not cover: a point with
-//!   the bucket's own abscissa.
+//! This is Pippenger's method. Each scalar is split into signed *digits* of equal width. For each
+//! digit position, a *window*, the points are added into *buckets* by their digit. The method is
+//! tuned for witnesses in three ways:
 //!
-//! [`FixedBase`] makes the points of a key with the same digits and batches.
+//! - Most scalars are bits. A scalar of 1 or -1 is not split into digits, and its point is simply
+//!   added or subtracted.
+//! - One witness multiplies several lists of points, so its digits are computed only once.
+//! - Buckets are kept in affine coordinates. An addition then needs an inversion, but a *batch* of
+//!   additions shares one, which leaves 6 field multiplications per addition instead of 10.
 //!
-//! Source: Pippenger, "On the evaluation of powers and related problems" (1976); affine batches as
-//! in gnark-crypto's.
+//! A batch cannot add to the same bucket twice. So each bucket has an *overflow* bucket, whose
+//! coordinates need no inversion. A point goes there if its bucket is already in the batch, or if
+//! it has the same x as the bucket, a case that the affine formula does not cover.
+//!
+//! [`FixedBase`] computes the points of a new key with the same digits and batches.
+//!
+//! Source: Pippenger, "On the evaluation of powers and related problems" (1976). The affine batches
+//! follow gnark-crypto.
 
 #![allow(
     clippy::arithmetic_side_effects,
@@ -30,48 +35,53 @@ use ark_ff::{
 use rayon::prelude::*;
 use std::iter::successors;
 
-/// Bits that digits have to cover: a scalar or its negative is below half the modulus, which leaves
-/// the highest digit without a carry.
+/// The number of bits that the digits have to cover. Of a scalar and its negative, the smaller one
+/// is split into digits. That number is below half the modulus, so its highest digit never produces
+/// a carry.
 const BITS: u32 = 254;
-/// Digits of more bits do not fit 16 with their sign.
+/// The widest digit, in bits. A wider one would not fit an `i16` together with its sign.
 const WIDTH_MAX: u32 = 15;
-/// Additions that share an inversion. More of them would meet too often.
+/// The most additions that share one inversion. In a larger batch, points would hit the same bucket
+/// too often.
 const BATCH_MAX: usize = 512;
-/// Buckets for points without a digit, so that batches fill.
+/// The number of buckets for the points whose scalar is 1 or -1. One bucket would give the same
+/// sum, but a batch can add to each bucket only once. So the points are spread over many buckets.
 const PLAIN_BUCKETS: usize = 8 * BATCH_MAX;
 
-/// Scalars, taken apart.
+/// A list of scalars, split into digits for multiplication.
 pub(crate) struct Scalars {
-    /// Indices of those that are 1.
+    /// The indices of the scalars that are 1.
     ones: Vec<u32>,
-    /// Indices of those that are -1.
+    /// The indices of the scalars that are -1.
     minus_ones: Vec<u32>,
-    /// Indices of the others that are not 0.
+    /// The indices of all other nonzero scalars.
     others: Vec<u32>,
-    /// Of `others`, digit by digit, the lowest first: from -2^(width - 1) to 2^(width - 1).
+    /// The digits of the scalars in `others`, with one list per window and the lowest window first.
+    /// Each digit is between -2^(width - 1) and 2^(width - 1).
     digits: Vec<Vec<i16>>,
     width: u32,
 }
 
-/// What a sum of `count` multiples costs with digits of so many bits, in products of coordinates.
+/// Estimates the field multiplications needed to sum `count` multiples with digits of `width` bits.
 fn cost(count: usize, width: u32) -> usize {
     let buckets = 1usize << (width - 1);
     (6 * count + 26 * buckets) * BITS.div_ceil(width) as usize
 }
 
-/// The cheapest width of digits for `count` multiples.
+/// Returns the digit width with the lowest cost for `count` multiples.
 fn width_for(count: usize) -> u32 {
     (2..=WIDTH_MAX).min_by_key(|width| cost(count, *width)).unwrap_or(WIDTH_MAX)
 }
 
-/// The number with the smaller magnitude that is equal to `scalar`, and whether it is negative.
+/// Returns the magnitude of the integer closest to 0 that represents `scalar`, and whether that
+/// integer is negative.
 fn signed(scalar: &Fr) -> (BigInt<4>, bool) {
     let (positive, negative) = (scalar.into_bigint(), (-*scalar).into_bigint());
     if negative < positive { (negative, true) } else { (positive, false) }
 }
 
 impl Scalars {
-    /// Of at most 2^32 scalars.
+    /// Splits `scalars` into digits of the cheapest width. There must be at most 2^32 scalars.
     pub(crate) fn new(scalars: &[Fr]) -> Scalars {
         let plain = [Fr::ZERO, Fr::ONE, -Fr::ONE];
         Scalars::with_width(
@@ -98,7 +108,8 @@ impl Scalars {
             let mut carry = 0;
             for window in &mut digits {
                 let digit = (a & mask) + carry;
-                // What is more than half a window is the next digit's 1, less the rest.
+                // A digit above half the window's range becomes negative, and carries 1 into the
+                // next digit.
                 carry = u64::from(digit > half);
                 let digit = (digit as i64 - ((carry << width) as i64)) as i16;
                 window.push(if is_negative { -digit } else { digit });
@@ -111,8 +122,8 @@ impl Scalars {
         Scalars { ones, minus_ones, others, digits, width }
     }
 
-    /// The sum of these multiples of `points`, which belong to the scalars from index `first` on.
-    /// Points without a scalar and scalars without a point count for nothing.
+    /// Returns the sum of `points[i]` times the scalar at index `first + i`. Points without a
+    /// scalar, and scalars without a point, are ignored.
     pub(crate) fn sum<P: SWCurveConfig>(
         &self,
         points: &[Affine<P>],
@@ -150,13 +161,14 @@ impl Scalars {
 
 /// A table for multiplying a group's generator by many scalars.
 pub(crate) struct FixedBase<P: SWCurveConfig> {
-    /// For each position of a digit, the multiples that the digits from 1 up stand for.
+    /// For each window, the multiples of the generator that the digits 1, 2, 3, … stand for.
     windows: Vec<Vec<Affine<P>>>,
     width: u32,
 }
 
 impl<P: SWCurveConfig> FixedBase<P> {
-    /// For about `count` scalars in all. Memory: at most 280,000 points.
+    /// Builds a table that is sized for multiplying about `count` scalars in total. It holds at
+    /// most 280,000 points.
     pub(crate) fn new(count: usize) -> FixedBase<P> {
         let width = width_for(count);
         let shifted = |unit: &Projective<P>| Some((0..width).fold(*unit, |unit, _| unit.double()));
@@ -173,7 +185,7 @@ impl<P: SWCurveConfig> FixedBase<P> {
         }
     }
 
-    /// The generator times each scalar.
+    /// Returns the generator multiplied by each scalar.
     pub(crate) fn multiples(&self, scalars: &[Fr]) -> Vec<Affine<P>> {
         scalars
             .par_chunks(PLAIN_BUCKETS)
@@ -181,7 +193,8 @@ impl<P: SWCurveConfig> FixedBase<P> {
             .collect()
     }
 
-    /// Each scalar has a bucket of its own, which gets one point for each digit.
+    /// Multiplies the generator by each scalar. Every scalar gets its own bucket, to which one
+    /// point of the table is added for each digit.
     fn multiples_on_one_thread(&self, scalars: &[Fr]) -> Vec<Affine<P>> {
         let mut buckets = Buckets::new(scalars.len());
         let Scalars { ones, minus_ones, others, digits, .. } =
@@ -199,19 +212,19 @@ impl<P: SWCurveConfig> FixedBase<P> {
         let whole = |(sum, other): (Affine<P>, Bucket<P>)| {
             if other.is_zero() { sum } else { (Projective::from(other) + sum).into_affine() }
         };
-        buckets.sums.into_iter().zip(buckets.others).map(whole).collect()
+        buckets.sums.into_iter().zip(buckets.overflow).map(whole).collect()
     }
 }
 
-/// Sums of points, each in its index.
+/// An array of running sums of points, which are updated in batches.
 struct Buckets<P: SWCurveConfig> {
     sums: Vec<Affine<P>>,
-    /// Whether the batch has a point for a sum.
+    /// For each bucket, whether the current batch already has an addition to it.
     busy: Vec<bool>,
-    /// What could not wait for a batch.
-    others: Vec<Bucket<P>>,
-    /// What is to be added, where, and the differences of abscissas that have to be inverted for
-    /// it.
+    /// For each bucket, the overflow: the sum of the points that could not join a batch.
+    overflow: Vec<Bucket<P>>,
+    /// The pending additions, as pairs of a bucket and a point. For each of them, `differences`
+    /// holds the difference of the x coordinates, which has to be inverted.
     batch: Vec<(usize, Affine<P>)>,
     differences: Vec<P::BaseField>,
     batch_size: usize,
@@ -219,12 +232,12 @@ struct Buckets<P: SWCurveConfig> {
 
 impl<P: SWCurveConfig> Buckets<P> {
     fn new(count: usize) -> Buckets<P> {
-        // So that one point in sixteen meets another of its batch.
+        // With this size, about one point in sixteen finds its bucket already in the batch.
         let batch_size = (count / 8).clamp(1, BATCH_MAX);
         Buckets {
             sums: vec![Affine::identity(); count],
             busy: vec![false; count],
-            others: vec![Bucket::ZERO; count],
+            overflow: vec![Bucket::ZERO; count],
             batch: Vec::with_capacity(batch_size),
             differences: Vec::with_capacity(batch_size),
             batch_size,
@@ -233,7 +246,7 @@ impl<P: SWCurveConfig> Buckets<P> {
 
     fn add(&mut self, bucket: usize, point: Affine<P>) {
         let indices =
-            (self.sums.get_mut(bucket), self.busy.get_mut(bucket), self.others.get_mut(bucket));
+            (self.sums.get_mut(bucket), self.busy.get_mut(bucket), self.overflow.get_mut(bucket));
         let (Some(sum), Some(busy), Some(other)) = indices else { return };
         if point.is_zero() {
             return;
@@ -254,6 +267,7 @@ impl<P: SWCurveConfig> Buckets<P> {
         }
     }
 
+    /// Performs all pending additions, with one shared field inversion.
     fn finish_batch(&mut self) {
         serial_batch_inversion_and_mul(&mut self.differences, &P::BaseField::ONE);
         for ((bucket, point), inverse) in self.batch.drain(..).zip(self.differences.drain(..)) {
@@ -272,18 +286,18 @@ impl<P: SWCurveConfig> Buckets<P> {
     fn total(mut self) -> Projective<P> {
         self.finish_batch();
         let mut total = Bucket::ZERO;
-        for (sum, other) in self.sums.iter().zip(&self.others) {
+        for (sum, other) in self.sums.iter().zip(&self.overflow) {
             total += sum;
             total += other;
         }
         total.into()
     }
 
-    /// The first bucket once, the second twice, and so on.
+    /// Returns 1 times the first bucket, plus 2 times the second, and so on.
     fn weighted_total(mut self) -> Projective<P> {
         self.finish_batch();
         let (mut above, mut total) = (Bucket::ZERO, Bucket::ZERO);
-        for (sum, other) in self.sums.iter().zip(&self.others).rev() {
+        for (sum, other) in self.sums.iter().zip(&self.overflow).rev() {
             above += sum;
             above += other;
             total += &above;

@@ -1,4 +1,5 @@
-//! What a network's proofs go back to, and the proof file that light clients read.
+//! The values from genesis on which all of a network's proofs are based, and the encoding of the
+//! proof file that light clients read.
 
 use crate::keys::Keys;
 use smt_ledger::GenesisState;
@@ -7,25 +8,26 @@ use smt_types::crypto::{Field, poseidon};
 use smt_types::{Amount, Digest, Genesis, NetworkId};
 use smt_verify::{Opening, ProofFile, State};
 
-/// What genesis fixes: the genesis hash opened.
+/// The values that genesis fixes, from which the genesis hash is computed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Origin {
-    /// The network.
+    /// The network's id.
     pub network: NetworkId,
-    /// BLAKE3 of the genesis file.
+    /// The BLAKE3 hash of the genesis file.
     pub file: Digest,
-    /// Root over the headers of epoch 0.
+    /// The Merkle root over the headers of epoch 0.
     pub global_root: Field,
-    /// Sum of all balances.
+    /// The sum of all balances at genesis.
     pub supply: Amount,
-    /// [`Keys::hash`].
+    /// The hash of the network's verifying keys, from [`Keys::hash`].
     pub keys: Field,
-    /// How proofs cover the network. It follows from the genesis file.
+    /// The assignment of circuits to triangles, which follows from the genesis file.
     pub tiling: Tiling,
 }
 
 impl Origin {
-    /// Of a genesis and what was built from it.
+    /// Collects the values from a genesis file, the initial state built from it, and the network's
+    /// keys.
     #[must_use]
     pub fn new(genesis: &Genesis, state: &GenesisState, keys: &Keys) -> Origin {
         Origin {
@@ -46,8 +48,9 @@ impl Origin {
         poseidon(&[network, high, low, self.global_root, supply, self.keys])
     }
 
-    /// The light client's file for the proof of the whole network. The proof is not verified.
-    /// `None` for a smaller triangle, and for a claim that no light client would accept.
+    /// Encodes a proof of the whole network as a file for light clients, without verifying it.
+    /// Returns `None` if the proof covers a smaller triangle, or if no light client would accept
+    /// its claim.
     #[must_use]
     pub fn proof_file(&self, proof: &TriangleProof) -> Option<Vec<u8>> {
         let claim = &proof.claim;

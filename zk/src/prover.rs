@@ -1,12 +1,17 @@
-//! Groth16 on BN254 over circom's artefacts: a proof, its check.
+//! A Groth16 prover and verifier on BN254, for circuits that circom has compiled.
 //!
-//! Two things differ from the paper's prover, and neither shows in a proof:
+//! A *signal* is one variable of a circuit, and the witness holds the values of all signals. Each
+//! constraint is a · b = c, where a, b and c are linear forms in the signals.
 //!
-//! - The sums over the signals are linear, so each proof adds only the *changes* since the last
-//!   one. Padded shards, unchanged headers and the verifying key then cost nothing.
-//! - A proof is made without secrets, which saves the sum for B in G1, and is randomised
-//!   afterwards. That gives the same distribution. Source: Baghery, Kohlweiss, Siim and Volkhov,
-//!   "Another Look at Extraction and Randomization of Groth's zk-SNARK" (2020).
+//! The prover differs from that of Groth's paper in two ways, neither of which is visible in a
+//! proof:
+//!
+//! - The multi-scalar multiplications over the signals are linear. So the prover keeps the previous
+//!   proof's sums, and adds only the *changes* of the signals. Inputs that stay the same then cost
+//!   nothing, such as placeholder shards, unchanged headers and the verifying key.
+//! - A proof is first made without random blinding, which saves the sum for B in G1, and is
+//!   randomised afterwards. This gives the same distribution. Source: Baghery, Kohlweiss, Siim and
+//!   Volkhov, "Another Look at Extraction and Randomization of Groth's zk-SNARK" (2020).
 
 use crate::domain::{Domain, reverse_bits};
 use crate::msm::Scalars;
@@ -26,22 +31,25 @@ use smt_types::crypto::Field;
 use std::mem;
 use std::sync::{Mutex, PoisonError};
 
-/// A circuit with its key, ready to prove. Memory: some 600 bytes a constraint, and 300 more while
-/// it proves.
+/// A circuit with its proving key. It takes about 600 bytes of memory per constraint, and 300 more
+/// during a proof.
 pub struct Prover {
     r1cs: R1cs,
-    /// Computes witnesses from the constraints, if the circuit allows it.
+    /// The fast way to compute a witness, directly from the constraints. It is `None` if the solver
+    /// cannot handle this circuit.
     solver: Option<Solver>,
-    /// Computes them otherwise.
+    /// Circom's witness program, which is the fallback if the solver fails.
     program: Option<WitnessProgram>,
-    /// The quotient's points in the order in which `domain` gives values, and none for B in G1.
+    /// The proving key, with two changes: `h_query` is in the bit-reversed order in which `domain`
+    /// produces values, and the points for B in G1 are dropped.
     key: ProvingKey<Bn254>,
     domain: Domain,
-    /// Those of the last proof.
+    /// The signals and sums of the previous proof, which the next proof updates.
     sums: Mutex<Sums>,
 }
 
-/// Signals, and the sums of their multiples of the key's points. By default all are 0.
+/// A witness, and its multi-scalar multiplications with the key's points for A, for B and for the
+/// private signals. In the default value, everything is 0.
 #[derive(Default)]
 struct Sums {
     signals: Vec<Fr>,
@@ -53,34 +61,34 @@ struct Sums {
 /// A prepared verifying key.
 pub struct Verifier(PreparedVerifyingKey<Bn254>);
 
-/// Why there is no proof.
+/// The reason why a prover cannot be created, or cannot make a proof.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ProveError {
-    /// A constraint system that cannot be read.
+    /// The constraint system cannot be read.
     #[error("reading the constraint system")]
     R1cs(#[from] R1csError),
-    /// No witness.
+    /// The witness could not be computed.
     #[error("computing the witness")]
     Witness(#[from] WitnessError),
-    /// The witness does not satisfy the constraints: program and constraint system do not belong
-    /// together.
+    /// The witness violates a constraint, so the witness program and the constraint system do not
+    /// belong together.
     #[error("the witness violates constraint {0}")]
     Constraint(usize),
-    /// A proving key of another constraint system.
+    /// The proving key belongs to another constraint system.
     #[error(
         "the proving key is of another circuit: it has {got} points where there should be {want}"
     )]
     Key {
-        /// The key's.
+        /// The number of points in the key.
         got: usize,
-        /// What the circuit needs.
+        /// The number of points that the circuit needs.
         want: usize,
     },
-    /// The operating system gives no random numbers.
+    /// The operating system could not supply random bytes.
     #[error("no random numbers: {0}")]
     Random(getrandom::Error),
-    /// The library refuses.
+    /// An error of the arkworks library.
     #[error("Groth16: {0}")]
     Groth16(SynthesisError),
 }
@@ -101,10 +109,10 @@ pub fn compressed(value: &impl CanonicalSerialize) -> Vec<u8> {
     bytes
 }
 
-/// Whether a key has as many points as a proof of these constraints takes.
+/// Checks that a proving key has the number of points that these constraints need.
 ///
 /// # Errors
-/// [`ProveError::Key`] if it has not.
+/// [`ProveError::Key`] if it does not.
 pub(crate) fn fits(key: &ProvingKey<Bn254>, r1cs: &R1cs) -> Result<(), ProveError> {
     let domain = r1cs
         .constraints()
@@ -124,11 +132,12 @@ pub(crate) fn fits(key: &ProvingKey<Bn254>, r1cs: &R1cs) -> Result<(), ProveErro
 }
 
 impl Prover {
-    /// Of parts that belong together.
+    /// Creates a prover from the constraints, the witness program and the proving key of one
+    /// circuit.
     ///
     /// # Errors
-    /// [`ProveError::Key`] for a key of another size. Whether it is this circuit's, the first proof
-    /// shows.
+    /// [`ProveError::Key`] if the key has the wrong size. A wrong key of the right size is noticed
+    /// only when a proof fails to verify.
     pub fn new(
         r1cs: R1cs,
         program: WitnessProgram,
@@ -137,7 +146,8 @@ impl Prover {
         Ok(Prover { program: Some(program), ..Prover::without_program(r1cs, key)? })
     }
 
-    /// For a circuit whose witnesses the [`Solver`] computes.
+    /// Creates a prover without a witness program, for a circuit whose witnesses the [`Solver`] can
+    /// compute.
     ///
     /// # Errors
     /// As [`Prover::new`].
@@ -157,11 +167,11 @@ impl Prover {
         })
     }
 
-    /// With a key from a fixed seed. **Insecure**: whoever knows the seed can prove anything. For
-    /// development networks alone.
+    /// Creates a prover whose key is derived from `seed`. This is **insecure**, because anybody who
+    /// knows the seed can prove anything. Use it only for development networks.
     ///
     /// # Errors
-    /// [`ProveError`] for artefacts that are none.
+    /// [`ProveError`] if the constraints or the witness program are malformed.
     pub fn with_insecure_key(
         r1cs: &[u8],
         program: &[u8],
@@ -172,7 +182,7 @@ impl Prover {
         Prover::new(r1cs, WitnessProgram::read(program)?, key)
     }
 
-    /// What the proofs of this key are checked with.
+    /// Returns a verifier for this prover's proofs.
     #[must_use]
     pub fn verifier(&self) -> Verifier {
         Verifier(prepare_verifying_key(&self.key.vk))
@@ -184,14 +194,14 @@ impl Prover {
         &self.key.vk
     }
 
-    /// Constraints of the circuit.
+    /// Returns the number of constraints in the circuit.
     #[must_use]
     pub fn constraints(&self) -> usize {
         self.r1cs.constraints()
     }
 
-    /// A proof for these inputs, and the public values it is about: outputs, then public inputs.
-    /// Two proofs of one statement differ.
+    /// Makes a proof for `inputs`. Also returns the proof's public values: the circuit's outputs,
+    /// followed by its public inputs. Proofs are randomised, so two proofs of one statement differ.
     ///
     /// # Errors
     /// [`ProveError::Witness`] for a false statement.
@@ -199,10 +209,11 @@ impl Prover {
         self.prove_in_stages(inputs, &mut |_| {})
     }
 
-    /// [`Prover::prove`]; `done` hears the name of each stage when it ends.
+    /// Works like [`Prover::prove`], and calls `done` with the name of each stage when that stage
+    /// ends.
     ///
     /// # Errors
-    /// As there.
+    /// As for `prove`.
     pub fn prove_in_stages(
         &self,
         inputs: &Inputs,
@@ -224,7 +235,8 @@ impl Prover {
         ))
     }
 
-    /// All signals, and the values of a, b and c in the constraints, which hold.
+    /// Computes all signals, and checks that they satisfy the constraints. Also returns the values
+    /// of a, b and c in every constraint.
     fn witness(&self, inputs: &Inputs) -> Result<(Vec<Fr>, [Vec<Fr>; 3]), ProveError> {
         let elements: Vec<Fr> =
             inputs.0.iter().flat_map(|(_, values)| values).map(Field::to_ark).collect();
@@ -234,15 +246,16 @@ impl Prover {
         {
             return Ok((signals, values));
         }
-        // It also says what is wrong with a false statement.
+        // Fall back to circom's program, which also reports a false statement with a proper error.
         let signals =
             self.program.as_ref().ok_or(SynthesisError::Unsatisfiable)?.signals(inputs)?;
         let values = self.r1cs.values(&signals).map_err(ProveError::Constraint)?;
         Ok((signals, values))
     }
 
-    /// The proof for these signals with the paper's r and s set to 0, so **it hides nothing yet**.
-    /// `values`: of a, b and c in the constraints.
+    /// Computes the proof for `signals` with the paper's blinding factors r and s set to 0, so
+    /// **the result hides nothing yet**. `values` holds the values of a, b and c in every
+    /// constraint.
     #[expect(
         clippy::arithmetic_side_effects,
         reason = "field elements and points have no overflow"
@@ -257,7 +270,7 @@ impl Prover {
         let quotient = self.quotient(&signals, values);
         done("quotient");
         let kept = || self.sums.lock().unwrap_or_else(PoisonError::into_inner);
-        // A proof that is made meanwhile starts from 0.
+        // Take the sums out of the mutex. A concurrent proof then starts from 0 instead of waiting.
         let Sums { signals: mut changes, mut a, mut b, mut private } = mem::take(&mut *kept());
         changes.resize(signals.len(), Fr::ZERO);
         changes.iter_mut().zip(&signals).for_each(|(old, new)| *old = *new - *old);
@@ -278,12 +291,15 @@ impl Prover {
         }
     }
 
-    /// The values of a b - c on the odd coset of the domain, as the polynomials that they are in
-    /// the constraints. They are those of the quotient times the domain's polynomial, which the
-    /// key's points have in them.
+    /// Interpolates a, b and c from their `values` in the constraints, and evaluates a · b - c on
+    /// the *odd coset*. The FFT's domain consists of the n-th roots of 1, and its odd coset of the
+    /// n-th roots of -1.
+    ///
+    /// This is the quotient polynomial times the domain's vanishing polynomial. No division is
+    /// needed, because the key's points already account for that factor.
     #[expect(clippy::arithmetic_side_effects, reason = "field elements have no overflow")]
     fn quotient(&self, signals: &[Fr], mut values: [Vec<Fr>; 3]) -> Vec<Fr> {
-        // A constraint more for each public signal, as in the key.
+        // Add one constraint for each public signal, as the key's setup does.
         values[0].extend(signals.iter().take(self.r1cs.public));
         for values in &mut values {
             values.resize(self.domain.size(), Fr::ZERO);
@@ -299,9 +315,10 @@ impl Prover {
 }
 
 impl Verifier {
-    /// Whether these 128 bytes are a proof about these public values. Points are checked to be in
-    /// their groups, and values to be as many as the key has: the library takes missing ones for 0
-    /// and leaves out what is too much.
+    /// Returns whether the 128 bytes of `proof` are a valid proof for the values `public`.
+    ///
+    /// This also checks that the points are in their groups, and that the number of values matches
+    /// the key. The library alone would treat missing values as 0 and ignore extra ones.
     #[must_use]
     pub fn verify(&self, proof: &[u8], public: &[Field]) -> bool {
         let mut rest = proof;

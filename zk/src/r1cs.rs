@@ -1,10 +1,20 @@
-//! Rank-1 constraint systems as circom writes them (`.r1cs`, version 1, over BN254).
+//! Reads and evaluates rank-1 constraint systems in circom's format (`.r1cs`, version 1, over
+//! BN254).
 //!
-//! A file: "r1cs", version, number of sections; a section: type, length, content; numbers little
-//! endian. Section 1, the header: bytes of an element, modulus, then 32-bit counts of signals,
-//! outputs, public inputs, private inputs, a 64-bit count of labels, and a 32-bit count of
-//! constraints. Section 2, the constraints: three lists (count, then signal and factor) each.
-//! Signal 0 is 1; outputs and public inputs come next. Source: iden3's `r1csfile` specification.
+//! Each constraint is a · b = c. Here a, b and c are *linear forms*: sums of *terms*, each a
+//! constant *factor* times a *signal*. Signal 0 is the constant 1, and the outputs and public
+//! inputs come next.
+//!
+//! A file consists of "r1cs", the version, the number of sections, and the sections. A section
+//! consists of its type, its length and its content. Numbers are little endian.
+//!
+//! - Section 1 is the header. It holds the size of a field element in bytes, the modulus, 32-bit
+//!   counts of signals, outputs, public inputs and private inputs, a 64-bit count of labels, and a
+//!   32-bit count of constraints.
+//! - Section 2 holds the constraints. Each is three lists, and a list is a count followed by pairs
+//!   of a signal and a factor.
+//!
+//! Source: iden3's `r1csfile` specification.
 
 #![allow(clippy::arithmetic_side_effects, reason = "field elements have no overflow")]
 
@@ -16,46 +26,48 @@ use smt_types::crypto::Field;
 use std::collections::HashMap;
 use std::ops::Range;
 
-/// Longest file read: the largest instance has 270 MB.
+/// The size limit for a file, in bytes. The largest circuit has 270 MB.
 const MAX_BYTES: usize = 1 << 30;
-/// Constraints that one thread takes at least.
+/// The fewest constraints that are handed to one thread.
 const CONSTRAINTS_MIN: usize = 1 << 12;
 
 /// One term of a linear form.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Term {
-    /// Index in [`R1cs::factors`].
+    /// The index of the term's factor in [`R1cs::factors`].
     pub(crate) factor: u32,
     pub(crate) signal: u32,
 }
 
-/// One linear form a constraint: a, b or c.
+/// The a forms of all constraints, stored back to back. The b forms and the c forms each have such
+/// a list too.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Forms {
     terms: Vec<Term>,
-    /// Where the terms of each constraint end.
+    /// For each constraint, the index in `terms` at which its terms end.
     ends: Vec<u32>,
 }
 
-/// The constraints of a circuit: ⟨a, w⟩ ⟨b, w⟩ = ⟨c, w⟩ for the signals w. Memory: 8 bytes a term,
-/// since factors repeat.
+/// The constraints of a circuit, each ⟨a, w⟩ ⟨b, w⟩ = ⟨c, w⟩ for the signals w. A term takes only 8
+/// bytes, because factors repeat and are stored once.
 #[derive(Clone, Debug)]
 pub struct R1cs {
-    /// Signals, the one that is 1 included.
+    /// The number of signals, including the constant 1.
     pub signals: usize,
-    /// How many of these, from the first, are public: the one that is 1, outputs, public inputs.
+    /// The number of public signals. They come first: the constant 1, the outputs, and the public
+    /// inputs.
     pub public: usize,
-    /// The signals that are inputs, in the order in which the circuit declares them.
+    /// The indices of the input signals, in the order in which the circuit declares them.
     pub(crate) inputs: Range<usize>,
-    /// All factors there are; [`ONE`] and [`MINUS_ONE`] first.
+    /// All distinct factors, beginning with those at the indices [`ONE`] and [`MINUS_ONE`].
     pub(crate) factors: Vec<Fr>,
-    /// a, b and c.
+    /// The linear forms a, b and c of all constraints.
     forms: [Forms; 3],
 }
 
-/// Index of 1 among the factors.
+/// The index of 1 among the factors.
 pub(crate) const ONE: u32 = 0;
-/// Index of -1.
+/// The index of -1 among the factors.
 pub(crate) const MINUS_ONE: u32 = 1;
 
 /// Why a file is not a constraint system.
@@ -63,7 +75,7 @@ pub(crate) const MINUS_ONE: u32 = 1;
 #[error("not a constraint system over BN254 in circom's format: {0}")]
 pub struct R1csError(&'static str);
 
-/// Bytes not read yet.
+/// A cursor over the bytes that have not been read yet.
 struct Rest<'a>(&'a [u8]);
 
 impl<'a> Rest<'a> {
@@ -88,10 +100,10 @@ impl<'a> Rest<'a> {
     }
 }
 
-/// Factors met so far.
+/// The distinct factors that have been read so far.
 struct Factors {
     all: Vec<Fr>,
-    /// Their indices, by the file's bytes.
+    /// The index of each factor in `all`, keyed by its bytes in the file.
     indices: HashMap<[u8; 32], u32, FixedState>,
 }
 
@@ -106,7 +118,8 @@ impl Factors {
         Factors { all: vec![Fr::ONE, -Fr::ONE], indices }
     }
 
-    /// The index of an element below the modulus.
+    /// Returns the index of the factor with these little-endian bytes, and adds the factor if it is
+    /// new. Fails if it is not below the modulus.
     fn index(&mut self, mut bytes: [u8; 32]) -> Result<u32, R1csError> {
         if let Some(index) = self.indices.get(&bytes) {
             return Ok(*index);
@@ -125,10 +138,11 @@ impl Factors {
 }
 
 impl R1cs {
-    /// Reads a file's bytes. Memory: about a quarter of the file.
+    /// Parses the bytes of an `.r1cs` file. The result takes about a quarter of the file's size in
+    /// memory.
     ///
     /// # Errors
-    /// [`R1csError`] for anything else than a whole system.
+    /// [`R1csError`] unless the bytes are a complete, well-formed constraint system.
     pub fn read(bytes: &[u8]) -> Result<R1cs, R1csError> {
         if bytes.len() > MAX_BYTES {
             return Err(R1csError("it is too long"));
@@ -164,7 +178,8 @@ impl R1cs {
             return Err(R1csError("more inputs than signals"));
         }
         let mut factors = Factors::new();
-        // Three counts a constraint: a header that promises more is not believed.
+        // A constraint takes at least 12 bytes for its three counts. Limit the allocation by that,
+        // in case the header claims more constraints than the file can hold.
         let room = count.min(constraints.0.len() / 12);
         let mut forms =
             [(); 3].map(|()| Forms { terms: Vec::new(), ends: Vec::with_capacity(room) });
@@ -194,13 +209,14 @@ impl R1cs {
         }
     }
 
-    /// Number of constraints.
+    /// Returns the number of constraints.
     #[must_use]
     pub fn constraints(&self) -> usize {
         self.forms[0].ends.len()
     }
 
-    /// Factors and signals of a, b and c, constraint by constraint.
+    /// Returns one iterator for each of a, b and c. For every constraint, it yields the form's
+    /// terms as pairs of a factor and a signal's index.
     pub(crate) fn forms(&self) -> [impl Iterator<Item = impl Iterator<Item = (Fr, usize)>>; 3] {
         let term =
             |term: &Term| Some((*self.factors.get(term.factor as usize)?, term.signal as usize));
@@ -210,11 +226,10 @@ impl R1cs {
         })
     }
 
-    /// The values of a, b and c in all constraints, or the first constraint that these signals
-    /// violate. Fewer signals than there are violate the first.
+    /// Evaluates a, b and c in all constraints, and checks that every constraint holds.
     ///
     /// # Errors
-    /// The constraint.
+    /// The index of the first violated constraint, or 0 if the number of signals is wrong.
     pub(crate) fn values(&self, signals: &[Fr]) -> Result<[Vec<Fr>; 3], usize> {
         if signals.len() != self.signals {
             return Err(0);
@@ -250,7 +265,7 @@ impl R1cs {
         })
     }
 
-    /// Whether these signals, as many as there are, satisfy a constraint.
+    /// Returns whether `signals`, which must be a complete witness, satisfy one constraint.
     #[must_use]
     pub fn holds(&self, constraint: usize, signals: &[Fr]) -> bool {
         let [a, b, c] = self.constraint_values(constraint, signals);
@@ -261,13 +276,14 @@ impl R1cs {
     pub(crate) fn constraint_values(&self, constraint: usize, signals: &[Fr]) -> [Fr; 3] {
         let [a, b, c] = self.constraint(constraint);
         let left = self.value(a, signals);
-        // A hash squares long sums.
+        // Evaluate the form only once if a and b are equal. This is common, because hash circuits
+        // square long sums.
         let right = if a == b { left } else { self.value(b, signals) };
         [left, right, self.value(c, signals)]
     }
 
-    /// The first constraint that these signals violate; `None` if all hold. Fewer signals than
-    /// there are violate the first.
+    /// Returns the index of the first constraint that `signals` violate, or `None` if all hold. A
+    /// wrong number of signals counts as violating constraint 0.
     #[must_use]
     pub fn violated(&self, signals: &[Fr]) -> Option<usize> {
         self.values(signals).err()

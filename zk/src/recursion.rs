@@ -1,8 +1,15 @@
-//! Proofs inside proofs: the hash of a verifying key, and the hints with which a circuit verifies a
-//! proof under it.
+//! Support for recursive proofs: the hash of a verifying key, and the *hints*, the extra inputs
+//! with which a circuit verifies a proof under that key.
 //!
-//! A circuit cannot contain its own key. So it takes the key as a hint, and its claim commits to
-//! the key's hash. The reader compares that hash with the one in genesis, and checks one proof.
+//! A circuit cannot contain its own verifying key. So it takes the key as a hint, and its claim
+//! commits to the key's hash. A light client compares that hash with the one in genesis, and then
+//! has to verify only one proof.
+//!
+//! The hash does not cover the key's points themselves, but values that are precomputed from them.
+//! This spares the circuit the Miller loops for alpha, beta and delta. Every key must have gamma =
+//! 1 and one public input.
+//!
+//! Anybody can re-randomise a proof into other valid bytes, so a proof must never serve as an id.
 
 use crate::verifier::{Shape, Verification, Word, key_hash};
 use ark_bn254::{Bn254, G2Affine};
@@ -10,40 +17,43 @@ use ark_ec::AffineRepr as _;
 use ark_groth16::{Proof, VerifyingKey};
 use smt_types::crypto::Field;
 
-/// Why a verifying key is none that the circuit verifies under.
+/// The reason why the circuits cannot verify proofs under a verifying key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum KeyError {
-    /// gamma is not the generator of G2, which the circuit has as a constant.
+    /// The key's gamma is not the generator of G2, which the circuit has built in as gamma.
     #[error("gamma is not the generator of G2")]
     Gamma,
-    /// With delta = gamma anybody forges proofs.
+    /// The key's delta equals its gamma, which lets anybody forge proofs.
     #[error("delta is equal to gamma")]
     Delta,
-    /// A point at infinity, or the point that makes a table entry infinite.
+    /// A point of the key is the point at infinity, or so is a table entry that the circuit derives
+    /// from the key.
     #[error("{0} is the point at infinity")]
     Identity(&'static str),
-    /// Not one public input.
+    /// The key is not for exactly one public input.
     #[error("the key is for {0} public inputs, not for one")]
     PublicInputs(usize),
-    /// The light client refuses its bytes.
+    /// The light client's decoder refuses the key's bytes.
     #[error(transparent)]
     Bytes(#[from] smt_verify::KeyError),
-    /// The network is larger than one `Step`.
+    /// The network is too large for one `Step`, but no key for `Join` was given.
     #[error("a network of this size also needs a verifying key for the circuit `join`")]
     NoJoin,
 }
 
-/// The hash of a verifying key, as the circuits compute it: of the words that the circuit takes of
-/// the key, all of which follow from it. Its points are taken to be in their groups, as reading a
-/// key checks. Cost: some milliseconds.
+/// Computes the hash of a verifying key as the circuits do, which takes a few milliseconds.
+///
+/// The hash covers the key's *words*: the numbers that are precomputed from the key and passed to
+/// the circuit. The key's points must be in their groups, which is checked when a key is read.
 ///
 /// # Errors
-/// [`KeyError`] for a key that no such circuit has, or that would let anybody forge.
+/// [`KeyError`] if the key cannot belong to one of our circuits, or would let anybody forge proofs.
 pub fn vk_hash(key: &VerifyingKey<Bn254>) -> Result<Field, KeyError> {
     Ok(Field::from_ark(&key_hash(&words(key)?)))
 }
 
+/// Checks that the circuits can use `key`, and returns the numbers that are precomputed from it.
 fn words(key: &VerifyingKey<Bn254>) -> Result<Vec<Word>, KeyError> {
     let [zero, one] = key.gamma_abc_g1[..] else {
         return Err(KeyError::PublicInputs(key.gamma_abc_g1.len().saturating_sub(1)));
@@ -67,8 +77,9 @@ fn words(key: &VerifyingKey<Bn254>) -> Result<Vec<Word>, KeyError> {
     Shape::whole().key(key).ok_or(KeyError::Identity("a point made of IC0 and IC1"))
 }
 
-/// The hints of the template `Proof`, for a proof with its public input or for none. `None` if the
-/// proof does not verify under the key.
+/// Returns the hints for the template `Proof`. `proof` is a proof with its public input, or `None`
+/// if the circuit is to skip the verification. Returns `None` if the proof does not verify under
+/// `key`.
 pub(crate) fn hints(
     key: &VerifyingKey<Bn254>,
     proof: Option<(Proof<Bn254>, Field)>,

@@ -1,14 +1,18 @@
-//! Groth16's set-up for keys that one party makes: development keys, and those of [`crate::solo`].
+//! Groth16's setup for keys that one party makes: development keys, and those of [`crate::solo`].
 //!
-//! Makes the same keys as ark-groth16's generator from the same secrets; a test compares them. That
-//! generator first builds a constraint system of its own, which takes some 3 KB a constraint, and
-//! reports no progress.
+//! It makes the same keys as ark-groth16's generator does from the same secrets, and a test
+//! compares them. We do not use that generator, because it first builds its own constraint system,
+//! which takes about 3 KB per constraint, and because it reports no progress.
 //!
-//! In the paper's words: t the secret point, u_i, v_i, w_i the polynomials of signal i, here `a`,
-//! `b`, `c` at t. gamma is 1 over the usual generators. The points for the quotient are snarkjs's,
-//! for its values on the odd coset of the domain, and not the paper's, for its coefficients: a
-//! transform less for each proof. Source: Groth, "On the Size of Pairing-based Non-interactive
-//! Arguments" (2016), section 3.2.
+//! In the paper's notation, t is the secret evaluation point, and u_i, v_i and w_i are the
+//! polynomials of signal i. Their values at t are called `a`, `b` and `c` here. Gamma is 1, and the
+//! groups have their usual generators.
+//!
+//! The points for the quotient polynomial follow snarkjs. They multiply the polynomial's values on
+//! the odd coset of the domain, while the paper's multiply its coefficients. This saves one FFT in
+//! each proof.
+//!
+//! Source: Groth, "On the Size of Pairing-based Non-interactive Arguments" (2016), section 3.2.
 
 use crate::msm::FixedBase;
 use crate::r1cs::R1cs;
@@ -22,14 +26,14 @@ use ark_relations::gr1cs::SynthesisError;
 use ark_std::rand::{self, RngCore};
 use smt_types::{Domain, hash};
 
-/// Points computed between two reports of progress.
+/// The number of points that are computed between two reports of progress.
 const PART: usize = 1 << 17;
 
-/// Numbers that a seed determines, by BLAKE3.
+/// A deterministic random number generator that expands a seed with BLAKE3.
 pub struct Seeded(blake3::OutputReader);
 
 impl Seeded {
-    /// The numbers that the key of this seed is made from.
+    /// Creates the generator from which the key for `seed` draws its secrets.
     #[must_use]
     pub fn new(seed: &[u8; 32]) -> Seeded {
         Seeded(hash::hasher(Domain::DevelopmentSeed).update(seed).finalize_xof())
@@ -59,7 +63,7 @@ impl RngCore for Seeded {
     }
 }
 
-/// The signals' polynomials at t.
+/// The values of each signal's three polynomials at the secret point t.
 struct AtPoint {
     a: Vec<Fr>,
     b: Vec<Fr>,
@@ -67,7 +71,8 @@ struct AtPoint {
 }
 
 impl AtPoint {
-    /// `lagrange`: the domain's Lagrange polynomials at t.
+    /// Evaluates the signals' polynomials at t. `lagrange` holds the values of the domain's
+    /// Lagrange polynomials at t.
     #[expect(clippy::arithmetic_side_effects, reason = "field elements have no overflow")]
     fn new(r1cs: &R1cs, lagrange: &[Fr]) -> AtPoint {
         let [mut a, b, c] = r1cs.forms().map(|form| {
@@ -81,7 +86,8 @@ impl AtPoint {
             }
             values
         });
-        // A constraint more for each public signal, so that their polynomials are independent.
+        // Add one constraint for each public signal, so that the polynomials of these signals are
+        // linearly independent.
         for (value, at) in
             a.iter_mut().take(r1cs.public).zip(lagrange.iter().skip(r1cs.constraints()))
         {
@@ -91,10 +97,10 @@ impl AtPoint {
     }
 }
 
-/// Multiples of one point, counted.
+/// Multiplies a group's generator by scalars, and reports the progress to `done`.
 struct Multiples<'a, P: SWCurveConfig> {
     table: FixedBase<P>,
-    /// What a point of this group costs beside one of G1.
+    /// The cost of one point in this group, relative to a point in G1.
     weight: usize,
     done: &'a mut dyn FnMut(usize),
 }
@@ -110,7 +116,7 @@ impl<P: SWCurveConfig> Multiples<'_, P> {
     }
 }
 
-/// A key whose secrets follow from `seed`. Otherwise like [`key_of`].
+/// Generates a proving key with [`key_of`], deriving all secrets from `seed`.
 pub(crate) fn key(
     r1cs: &R1cs,
     seed: &[u8; 32],
@@ -120,12 +126,15 @@ pub(crate) fn key(
     key_of(r1cs, [(); 3].map(|()| Fr::rand(&mut random)), &mut random, progress)
 }
 
-/// A key with these secrets, and a point t from `random`. `progress` hears what part of the work is
-/// done, 0 to 1. Memory: about 1 KB a constraint beside the constraints. Cost: some 50 µs a
-/// constraint.
+/// Generates a proving key from the secrets alpha, beta and delta, and a point t drawn from
+/// `random`. `progress` is called with the fraction of the work that is done, from 0 to 1.
+///
+/// This takes about 50 µs per constraint, and about 1 KB of memory per constraint in addition to
+/// the constraints themselves.
 ///
 /// # Errors
-/// [`SynthesisError`] for more constraints than BN254 has room for.
+/// [`SynthesisError`] if there are more constraints than an FFT over BN254's scalar field can
+/// handle.
 #[expect(clippy::arithmetic_side_effects, reason = "field elements have no overflow")]
 pub(crate) fn key_of(
     r1cs: &R1cs,
@@ -146,8 +155,10 @@ pub(crate) fn key_of(
     drop(c);
     let (public, private) = sums.split_at(r1cs.public);
     let private: Vec<Fr> = private.iter().map(|sum| *sum * per_delta).collect();
-    // What a value of a b - c on the odd coset adds to quotient and domain at t: Lagrange's
-    // polynomials for both cosets at once.
+    // The prover supplies the values of a · b - c on the odd coset, the n-th roots of -1. On the
+    // domain, the n-th roots of 1, that polynomial is 0. To interpolate it at t, each supplied
+    // value is weighted with its Lagrange polynomial over all 2n points. At t, this equals the
+    // Lagrange polynomial over the odd coset alone, times -`vanishing` / 2.
     let half_turn =
         Fr::get_root_of_unity(u64::try_from(domain.size()).unwrap_or(u64::MAX).saturating_mul(2));
     let odd_coset = half_turn

@@ -1,13 +1,14 @@
-//! A key that one person makes alone, for a test network.
+//! Generates a proving key without a ceremony, for a test network.
 //!
-//! Its secrets come from the system's random numbers and exist only in the memory of the process.
-//! Nobody else can check that, so readers of its proofs trust that person.
+//! The secrets come from the operating system's random numbers, and exist only in the memory of the
+//! process. Nobody else can check that, so users of the key's proofs have to trust the person who
+//! made it.
 //!
-//! **The mark.** Such a key must not be taken for a ceremony's, wherever its 296 bytes are copied.
-//! So alpha, beta and delta are each counted up from a random start until their point has an x that
-//! ends in ten zero bits. A ceremony's key has the mark once in 2³⁰ times. The mark leaves each
-//! secret more than 240 bits. It prevents mistakes, not fraud: only a transcript shows that a
-//! ceremony took place.
+//! **The mark.** Such a key must not be mistaken for a ceremony's key, wherever its 296-byte
+//! verifying key is copied. So alpha, beta and delta are each incremented from a random start until
+//! the x coordinate of their point ends in ten zero bits. A ceremony's key has this mark by chance
+//! once in 2³⁰ times. Each secret keeps more than 240 bits of entropy. The mark prevents mistakes,
+//! not fraud: only a transcript shows that a ceremony took place.
 #![allow(clippy::arithmetic_side_effects, reason = "field elements and points have no overflow")]
 
 use crate::prover::ProveError;
@@ -18,14 +19,14 @@ use ark_ec::{AffineRepr, CurveGroup as _};
 use ark_ff::{Field as _, PrimeField as _, UniformRand as _};
 use ark_groth16::{ProvingKey, VerifyingKey};
 
-/// Zero bits at the end of a marked point's x.
+/// The number of zero bits at the end of a marked point's x coordinate.
 const MARK_BITS: u32 = 10;
 
-/// Why there is no key.
+/// The reason why a key could not be generated.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum SoloError {
-    /// The system has no random numbers.
+    /// The operating system could not supply random bytes.
     #[error("cannot get random bytes from the system: {0}")]
     Random(getrandom::Error),
     /// The circuit is too large.
@@ -33,9 +34,11 @@ pub enum SoloError {
     Circuit(#[from] ProveError),
 }
 
-/// Makes a key from new secrets, which it does not return. `progress` is told what part of the work
-/// is done, 0 to 1. Memory: about 1 KB a constraint beside the constraints. Cost: some 50 µs a
-/// constraint.
+/// Generates a proving key from fresh secrets, which it does not return. `progress` is called with
+/// the fraction of the work that is done, from 0 to 1.
+///
+/// This takes about 50 µs per constraint, and about 1 KB of memory per constraint in addition to
+/// the constraints themselves.
 ///
 /// # Errors
 /// [`SoloError`].
@@ -46,19 +49,19 @@ pub fn key(r1cs: &R1cs, progress: &mut dyn FnMut(f64)) -> Result<ProvingKey<Bn25
     Ok(setup::key_of(r1cs, secrets(random), random, progress).map_err(ProveError::Groth16)?)
 }
 
-/// Alpha, beta and delta of a key that has the mark.
+/// Draws the secrets alpha, beta and delta so that their points have the mark.
 pub fn secrets(random: &mut Seeded) -> [Fr; 3] {
     [marked::<G1Affine>(random), marked::<G2Affine>(random), marked::<G2Affine>(random)]
 }
 
-/// Whether [`key`] has made this key.
+/// Returns whether the key has the mark, which means that [`key`] has made it.
 #[must_use]
 pub fn is_marked(key: &VerifyingKey<Bn254>) -> bool {
     has_mark(&key.alpha_g1) && has_mark(&key.beta_g2) && has_mark(&key.delta_g2)
 }
 
-/// A random secret whose multiple of the generator has the mark. Takes about 2^[`MARK_BITS`]
-/// additions.
+/// Draws a random secret whose multiple of the generator has the mark. This takes about
+/// 2^[`MARK_BITS`] point additions.
 fn marked<P: AffineRepr<ScalarField = Fr, BaseField: ark_ff::Field<BasePrimeField = Fq>>>(
     random: &mut Seeded,
 ) -> Fr {

@@ -1,17 +1,22 @@
-//! Witnesses from the constraints themselves, without the program that circom writes.
+//! Computes a witness directly from the constraints, without circom's witness program.
 //!
-//! That program computes with 32-bit words and takes longer than the rest of a proof. But a
-//! constraint with one unknown signal determines it. That leaves the hints, and our circuits have
-//! few kinds of them (marked `<--` in their templates):
+//! That program computes with 32-bit words, and takes longer than all the rest of a proof. But each
+//! constraint is a · b = c, for three linear *forms* in the circuit's *signals*, and a constraint
+//! with only one unknown signal determines that signal. This leaves the *hints*, the signals that
+//! the templates assign with `<--`. Our circuits have only three kinds of them:
 //!
-//! - quotients: the one unknown signal of a product. Where the other factor is 0 any value does,
-//!   and where the product is 0 by its constraint it is 1, which makes `IsZero` right;
-//! - bits of a number: signals b with b (b - 1) = 0, of which one constraint has the sum;
-//! - signs: signals s with s s = v v, of which one constraint has the sum (`MinusKeyTimesOdd`).
+//! - A *quotient* is the one unknown signal in a or b. If the other factor is 0, any value
+//!   satisfies the constraint. The solver then chooses 1 if c has no terms, which is what `IsZero`
+//!   needs, and 0 otherwise.
+//! - The *bits* of a number are signals b with b (b - 1) = 0. One constraint contains their sum,
+//!   weighted by powers of two.
+//! - The *signs* in `MinusKeyTimesOdd` are signals s with s² = v², so each is v or -v. One
+//!   constraint contains their weighted sum too.
 //!
-//! The order in which constraints determine signals does not depend on values, so it is computed
-//! once. **Errors here do no harm**: every witness is checked against all constraints. If one is
-//! violated, or a circuit has other hints, circom's program computes the witness.
+//! The order in which constraints determine signals does not depend on the values, so it is
+//! computed once. **A bug here cannot cause a false proof**, because every witness is checked
+//! against all constraints. If one is violated, or if a circuit has other hints, circom's program
+//! computes the witness instead.
 
 #![allow(
     clippy::arithmetic_side_effects,
@@ -28,28 +33,38 @@ use ark_ff::{
 };
 use std::collections::{HashMap, VecDeque};
 
-/// The least number whose bits are the signs of `MinusKeyTimesOdd`: 12 l - 2^254, l the order of
-/// BabyJubJub's subgroup. It is that much more than a field element, so its remainder alone does
-/// not say which number it is.
+/// The smallest number that the signs of the template `MinusKeyTimesOdd` can encode, when they are
+/// read as bits. It is 12 l - 2^254, where l is the order of BabyJubJub's subgroup.
+///
+/// The encoded number is this constant plus a field element, so it may exceed the modulus. The
+/// solver learns the number only modulo the modulus. If that remainder is below this constant, the
+/// solver adds the modulus back.
 const SIGNS_MIN: BigInt<4> =
     ark_ff::BigInt!("3884341998429863977476862365713935669604271499492666100538191929403086066508");
-/// How many signs there are.
+/// The number of signs in `MinusKeyTimesOdd`.
 const SIGNS: usize = 254;
 
-/// A signal with its power of two in a sum.
+/// A bit or a sign in a weighted sum, in which its weight is 2^`exponent`.
 #[derive(Clone, Copy, Debug)]
 struct Digit {
     signal: u32,
     exponent: u32,
 }
 
-/// How a constraint gives signals.
+/// One step of the solver, which computes one or more signals from a constraint.
 #[derive(Clone, Debug)]
 enum Step {
-    /// One, which stands in form `form` with the factor at this index.
+    /// Solves the constraint for its one unknown signal. That signal occurs in `form` (0, 1 or 2
+    /// for a, b or c), and `factor` is the index of its coefficient.
     Signal { constraint: u32, signal: u32, factor: u32, form: u8 },
-    /// Bits: the sum of `digits` is minus the rest of the constraint if `is_positive`, otherwise
-    /// the rest.
+    /// Splits a number into bits. The weighted sum of `digits` equals the sum of the constraint's
+    /// other terms. That sum is negated first if `is_positive` is set.
+    ///
+    /// If `has_lowest` is set, the lowest bit has no signal of its own. The circuit expresses that
+    /// bit as x, a linear form in the number and the other bits, and the constraint is x
+    /// (x - 1) = 0.
+    ///
+    /// `borrow` is an extra bit that is set if the number is negative.
     Bits {
         constraint: u32,
         digits: Vec<Digit>,
@@ -57,35 +72,35 @@ enum Step {
         borrow: Option<Digit>,
         has_lowest: bool,
     },
-    /// Signs of the signal `root`.
+    /// Splits a number into signs, each of which is the value of the signal `root` or its negative.
     Signs { constraint: u32, digits: Vec<Digit>, is_positive: bool, root: u32 },
 }
 
-/// What a signal can be, by a constraint of its own.
+/// The values to which a signal is restricted by a constraint of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
     Any,
     Bit,
-    /// A root of this signal.
+    /// The signal is a square root of the signal with this index.
     Root(u32),
 }
 
-/// The order in which constraints give signals.
+/// A precomputed order in which a circuit's constraints determine its signals.
 #[derive(Debug)]
 pub struct Solver {
     steps: Vec<Step>,
-    /// Of all factors.
+    /// The inverse of each of the constraint system's factors.
     inverses: Vec<Fr>,
 }
 
 impl Solver {
-    /// For these constraints, if they give all signals from the inputs. Cost: a second for a
-    /// million constraints.
+    /// Finds an order in which the constraints determine all signals from the inputs, or returns
+    /// `None` if it finds none. This takes about a second for a million constraints.
     #[must_use]
     pub fn new(r1cs: &R1cs) -> Option<Solver> {
         let mut search = Search::new(r1cs);
         for signal in [0].into_iter().chain(r1cs.inputs.clone()) {
-            search.learn(signal as u32);
+            search.mark_known(signal as u32);
         }
         search.run();
         let steps = search.is_known.iter().all(|is_known| *is_known).then_some(search.steps)?;
@@ -94,16 +109,18 @@ impl Solver {
         Some(Solver { steps, inverses })
     }
 
-    /// All signals that follow from the inputs, in the order of the circuit; whether they hold is
-    /// for the constraints to say. `None` for another number of inputs.
+    /// Computes all signals from `inputs`, in the circuit's order. The caller must still check them
+    /// against the constraints. Returns `None` if the number of inputs is wrong.
     #[must_use]
     pub fn signals(&self, r1cs: &R1cs, inputs: &[Fr]) -> Option<Vec<Fr>> {
         self.signals_with(r1cs, inputs, &mut |_, _| {})
     }
 
-    /// The same with other bits than honest ones: `choose` is told each number that is taken apart,
-    /// and its bits, lowest first; of a number whose lowest bit is no signal, those from the second
-    /// on. Everything after them follows from what it leaves there. For tests.
+    /// Computes all signals like `signals`, but lets a test play a dishonest prover.
+    ///
+    /// Whenever a number is split into bits, `choose` is called with the number and its bits,
+    /// lowest first, and may change the bits. All later signals are computed from the changed bits.
+    /// If the lowest bit has no signal of its own, the slice begins with the second bit.
     #[must_use]
     pub fn signals_with(
         &self,
@@ -111,20 +128,21 @@ impl Solver {
         inputs: &[Fr],
         choose: &mut dyn FnMut(&BigInt<4>, &mut [Fr]),
     ) -> Option<Vec<Fr>> {
-        // An unknown signal is 0, so a form's value is that of its other terms.
+        // Unknown signals start as 0, so evaluating a form yields the sum of its known terms.
         let mut signals = vec![Fr::ZERO; r1cs.signals];
         *signals.first_mut()? = Fr::ONE;
         let indices =
             signals.get_mut(r1cs.inputs.clone()).filter(|indices| indices.len() == inputs.len())?;
         indices.copy_from_slice(inputs);
         for step in &self.steps {
-            self.take(step, r1cs, &mut signals, choose);
+            self.run_step(step, r1cs, &mut signals, choose);
         }
         Some(signals)
     }
 
-    /// The constraints that give no signal by themselves, so that signals computed from inputs can
-    /// violate them; others can where they give a quotient by 0.
+    /// Returns the indices of the constraints that the solver does not solve for a single signal.
+    /// Only these can be violated by the computed signals. The other constraints hold by
+    /// construction, unless solving one of them divides by 0.
     pub fn checks(&self, r1cs: &R1cs) -> Vec<usize> {
         let mut is_check = vec![true; r1cs.constraints()];
         for step in &self.steps {
@@ -135,7 +153,8 @@ impl Solver {
         (0..is_check.len()).filter(|constraint| is_check[*constraint]).collect()
     }
 
-    fn take(
+    /// Computes the signals that one step determines, and writes them into `signals`.
+    fn run_step(
         &self,
         step: &Step,
         r1cs: &R1cs,
@@ -160,7 +179,7 @@ impl Solver {
             }
             Step::Bits { constraint, digits, is_positive, borrow, has_lowest } => {
                 let [a, b, c] = r1cs.constraint_values(*constraint as usize, signals);
-                // Of a (a - 1) = 0 the factor that is the larger by 1.
+                // The constraint is x (x - 1) = 0, so x is the factor that is larger by 1.
                 let rest = match has_lowest {
                     true if b - a == Fr::ONE => b,
                     true => a,
@@ -169,11 +188,12 @@ impl Solver {
                 let sum = if *is_positive { -rest } else { rest };
                 let mut number = sum.into_bigint();
                 if *has_lowest && *is_positive && number.is_odd() {
-                    // The lowest bit is on this side of the sum.
+                    // Here the number is the sum of the higher bits minus the lowest bit, so add
+                    // that bit back.
                     number.add_with_carry(&BigInt::from(1u64));
                 }
                 if let Some(Digit { signal, exponent }) = borrow {
-                    // A difference below 0 is that much below the modulus.
+                    // A negative number appears as a field element just below the modulus.
                     let is_negative = number > Fr::MODULUS_MINUS_ONE_DIV_TWO;
                     put(signals, *signal, Fr::from(is_negative));
                     if is_negative {
@@ -193,7 +213,8 @@ impl Solver {
                 let [a, b, c] = r1cs.constraint_values(*constraint as usize, signals);
                 let root = signals.get(*root as usize).copied().unwrap_or_default();
                 let sum = if *is_positive { a * b - c } else { c - a * b };
-                // The sum of s 2^i is v (2 sum of b 2^i - (2^254 - 1)).
+                // With s_i = v (2 b_i - 1), the sum of s_i 2^i is v (2 n - (2^254 - 1)), where n is
+                // the number with the bits b_i. Solve this for n.
                 let all = Fr::from(2u64).pow([SIGNS as u64]) - Fr::ONE;
                 let mut number = ((quotient(sum, root, &[]) + all)
                     * Fr::from(2u64).inverse().unwrap_or_default())
@@ -219,7 +240,8 @@ fn put(signals: &mut [Fr], signal: u32, value: Fr) {
     }
 }
 
-/// `product / factor`; where both are 0, the hint that templates give.
+/// Returns `product / factor`. If `factor` is 0, returns the hint that the templates assign: 1 if
+/// the product has no terms, and otherwise 0.
 fn quotient(product: Fr, factor: Fr, product_terms: &[Term]) -> Fr {
     if factor == Fr::ONE {
         return product;
@@ -227,24 +249,28 @@ fn quotient(product: Fr, factor: Fr, product_terms: &[Term]) -> Fr {
     factor.inverse().map_or_else(|| Fr::from(product_terms.is_empty()), |inverse| product * inverse)
 }
 
-/// Finds the order.
+/// The state of the search for an order in which the constraints determine all signals.
 struct Search<'a> {
     r1cs: &'a R1cs,
     kinds: Vec<Kind>,
     is_known: Vec<bool>,
-    /// By signal, where its constraints begin in `constraints`, which has one a term.
+    /// For each signal, the index at which its entries in `constraints` begin. That list names the
+    /// constraints in which the signal occurs, with one entry per term.
     starts: Vec<u32>,
     constraints: Vec<u32>,
-    /// By constraint, terms whose signals are not known, and those among them that may be anything.
+    /// For each constraint, the number of terms whose signal is still unknown. `unrestricted`
+    /// counts those among them whose signal is neither a bit nor a sign.
     unknown: Vec<u32>,
-    open: Vec<u32>,
-    /// Constraints to look at.
+    unrestricted: Vec<u32>,
+    /// The constraints that may have become solvable.
     ready: Vec<u32>,
-    /// Constraints that give a signal by a quotient, taken from the back. Where that may be any
-    /// value another constraint may say which: so these come after all others, and last among them
-    /// those whose product is always 0.
+    /// The constraints that determine a signal by a division. The search takes them from the back.
+    ///
+    /// If the divisor turns out to be 0, any value satisfies such a constraint, while another
+    /// constraint may require a particular value. So these constraints are used only when no other
+    /// is ready. Among them, those of the form a · b = 0 are used last.
     quotients: VecDeque<u32>,
-    /// A known root by its square.
+    /// For a signal that is a square, one of its square roots that is already known.
     roots: HashMap<u32, u32>,
     steps: Vec<Step>,
 }
@@ -258,7 +284,8 @@ impl<'a> Search<'a> {
                 *known = kind;
             }
         }
-        // Counted, then summed up, then filled from the back.
+        // Build `starts` and `constraints` by a counting sort: count each signal's terms, take the
+        // prefix sums, and then fill each signal's range from the back.
         let mut starts = vec![0u32; r1cs.signals + 1];
         for term in all().flatten().flatten() {
             starts[term.signal as usize] += 1;
@@ -269,14 +296,15 @@ impl<'a> Search<'a> {
             *start = sum;
         }
         let mut constraints = vec![0; sum as usize];
-        let (mut unknown, mut open) = (vec![0; r1cs.constraints()], vec![0; r1cs.constraints()]);
+        let (mut unknown, mut unrestricted) =
+            (vec![0; r1cs.constraints()], vec![0; r1cs.constraints()]);
         for (constraint, forms) in all().enumerate() {
             for term in forms.into_iter().flatten() {
                 let signal = term.signal as usize;
                 starts[signal] -= 1;
                 constraints[starts[signal] as usize] = constraint as u32;
                 unknown[constraint] += 1;
-                open[constraint] += u32::from(kinds[signal] == Kind::Any);
+                unrestricted[constraint] += u32::from(kinds[signal] == Kind::Any);
             }
         }
         let is_known = vec![false; r1cs.signals];
@@ -289,7 +317,7 @@ impl<'a> Search<'a> {
             starts,
             constraints,
             unknown,
-            open,
+            unrestricted,
             ready,
             quotients,
             roots,
@@ -297,7 +325,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    fn learn(&mut self, signal: u32) {
+    /// Marks a signal as known, and queues the constraints that may now be solvable.
+    fn mark_known(&mut self, signal: u32) {
         let index = signal as usize;
         if std::mem::replace(&mut self.is_known[index], true) {
             return;
@@ -311,13 +340,14 @@ impl<'a> Search<'a> {
         {
             let at = *constraint as usize;
             self.unknown[at] -= 1;
-            self.open[at] -= u32::from(kind == Kind::Any);
-            if self.unknown[at] == 1 || (self.open[at] == 0 && kind != Kind::Bit) {
+            self.unrestricted[at] -= u32::from(kind == Kind::Any);
+            if self.unknown[at] == 1 || (self.unrestricted[at] == 0 && kind != Kind::Bit) {
                 self.ready.push(*constraint);
             }
         }
     }
 
+    /// Adds steps until no constraint determines another signal.
     fn run(&mut self) {
         loop {
             while let Some((constraint, may_divide)) = self
@@ -326,16 +356,16 @@ impl<'a> Search<'a> {
                 .map(|constraint| (constraint, false))
                 .or_else(|| Some((self.quotients.pop_back()?, true)))
             {
-                self.look_at(constraint, may_divide);
+                self.try_solve(constraint, may_divide);
             }
-            // Signals that are constants, and sums that had more unknown bits when they were looked
-            // at.
+            // Scan for solvable constraints that were not queued: those that fix a signal to a
+            // constant, and sums that had more unknown bits when they were last examined.
             let steps = self.steps.len();
             for constraint in 0..self.unknown.len() {
                 if self.unknown[constraint] == 1
-                    || (self.open[constraint] == 0 && self.unknown[constraint] > 2)
+                    || (self.unrestricted[constraint] == 0 && self.unknown[constraint] > 2)
                 {
-                    self.look_at(constraint as u32, false);
+                    self.try_solve(constraint as u32, false);
                 }
             }
             if self.steps.len() == steps && self.ready.is_empty() && self.quotients.is_empty() {
@@ -344,7 +374,9 @@ impl<'a> Search<'a> {
         }
     }
 
-    fn look_at(&mut self, constraint: u32, may_divide: bool) {
+    /// Adds a step if `constraint` determines its unknown signals. A constraint that needs a
+    /// division is postponed unless `may_divide` is set.
+    fn try_solve(&mut self, constraint: u32, may_divide: bool) {
         let terms = self.r1cs.constraint(constraint as usize);
         let unknown = terms.map(|terms| {
             terms
@@ -390,11 +422,12 @@ impl<'a> Search<'a> {
         };
         self.steps.push(step);
         for signal in signals {
-            self.learn(signal);
+            self.mark_known(signal);
         }
     }
 
-    /// Terms that are a sum of digits.
+    /// Returns the step that solves a constraint whose unknown `terms` are bits or signs weighted
+    /// by distinct powers of two. Returns `None` for any other terms.
     fn sum(&self, constraint: u32, terms: &[Term], has_lowest: bool) -> Option<Step> {
         let kind = self.kinds[terms.first()?.signal as usize];
         if kind == Kind::Any || terms.iter().any(|term| self.kinds[term.signal as usize] != kind) {
@@ -436,7 +469,8 @@ impl<'a> Search<'a> {
     }
 }
 
-/// What a constraint says of its one unknown signal if that stands in both factors.
+/// Recognises a constraint that has the same single signal in both a and b, and restricts it to a
+/// bit or to a square root. Returns that signal and its kind.
 fn kind(r1cs: &R1cs, [a, b, c]: [&[Term]; 3]) -> Option<(u32, Kind)> {
     let factor = |term: &Term| r1cs.factors.get(term.factor as usize).copied();
     let split = |terms: &[Term]| match terms {
@@ -460,7 +494,7 @@ fn kind(r1cs: &R1cs, [a, b, c]: [&[Term]; 3]) -> Option<(u32, Kind)> {
     }
 }
 
-/// The exponent of a power of two or of its negative, and whether it is the former.
+/// If `factor` is 2^e or -2^e, returns e and whether the sign is positive.
 fn power_of_two(factor: &Fr) -> Option<(u32, bool)> {
     let exponent = |factor: Fr| {
         let number = factor.into_bigint();

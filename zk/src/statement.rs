@@ -7,10 +7,10 @@ use ark_groth16::Proof;
 use smt_types::ShardAddress;
 use smt_types::claim::{Claim, PROOF_BYTES, TriangleProof};
 
-/// A true claim, and all inputs of the circuit that shows it.
+/// A claim that has been checked natively, with all inputs of the circuit that proves it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Statement {
-    /// The triangle.
+    /// The triangle that the claim is about.
     pub triangle: ShardAddress,
     /// The claim. Its hash is the circuit's output.
     pub claim: Claim,
@@ -22,13 +22,13 @@ impl Statement {
     /// Proves the claim.
     ///
     /// # Errors
-    /// [`ProveError`] if the prover has another circuit.
+    /// [`ProveError`] if `prover` is for another circuit.
     pub fn prove(&self, prover: &Prover) -> Result<TriangleProof, ProveError> {
         let (proof, _) = prover.prove(&self.inputs)?;
         Ok(self.with_proof(&proof))
     }
 
-    /// The claim with a proof that was made elsewhere. The proof is not verified.
+    /// Attaches a proof that was made elsewhere to the claim, without verifying it.
     #[must_use]
     pub fn with_proof(&self, proof: &Proof<Bn254>) -> TriangleProof {
         let mut bytes = [0; PROOF_BYTES];

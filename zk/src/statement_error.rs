@@ -8,7 +8,7 @@ use smt_types::claim::ClaimError;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum StatementError {
-    /// The circuit is for triangles of another size.
+    /// The triangle has a size that this circuit does not prove.
     #[error("this circuit does not prove triangle {0}")]
     Triangle(ShardAddress),
     /// The parts of a `Join` do not make a triangle.
@@ -17,30 +17,32 @@ pub enum StatementError {
     /// A proof that the circuit would verify is invalid.
     #[error("the proof of triangle {0} does not verify")]
     Proof(ShardAddress),
-    /// A `Step` does not start where its predecessor has ended.
+    /// A `Step` does not start from the headers in which the previous proof ends.
     #[error("the previous proof is not about the old headers")]
     Previous,
-    /// An update has no place in the `Step`.
+    /// An update is for a shard outside the triangle, or for a shard that already has an update.
     #[error("shard {0} is not in the triangle, or has two new headers")]
     Update(ShardAddress),
-    /// A header of another network, or with the keys of another committee than it names.
+    /// The new header belongs to another network, or comes with a committee other than the one that
+    /// it names.
     #[error("the new header of shard {0} names another network or committee")]
     Foreign(ShardAddress),
-    /// A closing header was skipped, or the committee was never appointed.
+    /// The new header's committee is not the one that the old header names as the next. Either a
+    /// closing header was skipped, or the committee was never appointed.
     #[error(
         "the new header of shard {0} is not by the committee that the old one names as the next"
     )]
     Committee(ShardAddress),
-    /// The epoch has not risen.
+    /// The new header's epoch is not greater than the old header's.
     #[error("the new header of shard {0} is not later than the old one")]
     Epoch(ShardAddress),
-    /// Not q signatures of different replicas.
+    /// The new header does not have exactly a quorum of valid signatures from distinct replicas.
     #[error("the new header of shard {0} lacks the signatures of a quorum")]
     Quorum(ShardAddress),
-    /// The sums.
+    /// The headers or claims do not add up to a valid claim.
     #[error(transparent)]
     Claim(#[from] ClaimError),
-    /// A value that no input can hold.
+    /// A value cannot be converted to a circuit input.
     #[error(transparent)]
     Input(#[from] InputError),
 }

@@ -1,14 +1,17 @@
-//! The circuit `Step`, natively (`circuits/lib/step.circom`). It shows:
+//! The native counterpart of the circuit `Step` (`circuits/lib/step.circom`), which advances the
+//! proof of a triangle of shards from old headers to new ones. A claim's *origin* is the root over
+//! the triangle's headers at genesis. The circuit proves that:
 //!
-//! 1. The old headers are those under the claim's origin, or those of a proven `Step` with the same
+//! 1. The old headers are either those under the origin, or those of a proven `Step` with the same
 //!    origin.
-//! 2. Each new header is the old one, or has a higher epoch and q signatures of the committee that
-//!    the old one names as the next. So no closing header can be skipped.
-//! 3. The claim's root and sums are those of the new headers. If it is balanced, no part of the
-//!    triangle has received more from a sibling than that has sent.
+//! 2. Each new header either equals the old one, or has a higher epoch and a quorum of signatures
+//!    from the committee that the old one names as the next. So a committee's closing header cannot
+//!    be skipped.
+//! 3. The claim's root and sums are those of the new headers. If the claim is marked as *balanced*,
+//!    no part of the triangle has received more from a sibling than that sibling has sent.
 //!
-//! It does not compare origin and money with genesis: the reader does. It sees only the BabyJubJub
-//! signatures, while a node demands both.
+//! The circuit does not compare the origin and the money with genesis, so the verifier must do
+//! that. It checks only the BabyJubJub signatures, while a node also requires the ed25519 ones.
 
 use crate::inputs::{self, InputError, Inputs};
 use crate::keys::Keys;
@@ -21,23 +24,25 @@ use smt_types::hierarchy::root_over;
 use smt_types::{Committee, ShardAddress, SnapshotHeader};
 use std::collections::BTreeSet;
 
-/// What the next proof of a triangle of shards is made from.
+/// The data from which the next `Step` proof of a triangle is made.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Step {
-    /// The triangle.
+    /// The triangle to prove.
     pub triangle: ShardAddress,
-    /// The proof of `old`; `None` if those are the headers of genesis.
+    /// The proof of the headers in `old`, or `None` if they are the genesis headers.
     pub previous: Option<TriangleProof>,
-    /// The headers that it starts from, in shard order and without padding.
+    /// The headers from which this step starts, in shard order and without padding.
     pub old: Vec<SnapshotHeader>,
     /// Later headers, at most one for each shard. The other shards keep their old ones.
     pub updates: Vec<Update>,
-    /// Whether the sums are checked. Without that, a closing header can be proven whatever the
-    /// other shards had sent by then.
+    /// Whether the circuit checks the sums of money sent and received.
+    ///
+    /// A closing header cannot be skipped, but it may record money that the other shards' headers
+    /// do not yet show as sent. A step without this check can still prove such a header.
     pub balanced: bool,
 }
 
-/// A later header of a shard.
+/// A shard's new header in a `Step`, with the signatures that certify it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Update {
     /// The header.
@@ -49,7 +54,8 @@ pub struct Update {
 }
 
 impl Step {
-    /// The headers that it ends in.
+    /// Returns the headers after this step: each shard's update if it has one, and otherwise its
+    /// old header.
     #[must_use]
     pub fn headers(&self) -> Vec<SnapshotHeader> {
         self.old
@@ -58,8 +64,8 @@ impl Step {
             .collect()
     }
 
-    /// Decides what the circuit decides, and returns its claim. Cost: q signatures for each update,
-    /// and one proof.
+    /// Performs the circuit's checks natively, and returns the resulting claim. This verifies the
+    /// previous proof, and a quorum of signatures for each update.
     ///
     /// # Errors
     /// [`StatementError`] with the first fault.
@@ -81,10 +87,10 @@ impl Step {
         Ok(Claim::of_headers(tiling, self.origin(keys)?, &self.headers(), self.balanced)?)
     }
 
-    /// Checks it, and computes all inputs of the circuit.
+    /// Checks the step natively, and computes all inputs of the circuit.
     ///
     /// # Errors
-    /// [`StatementError`], as of [`Step::check`].
+    /// [`StatementError`], as for [`Step::check`].
     pub fn statement(&self, keys: &Keys) -> Result<Statement, StatementError> {
         let claim = self.check(keys)?;
         let mut inputs = self.body(keys, &claim)?;
@@ -92,11 +98,12 @@ impl Step {
         Ok(Statement { triangle: self.triangle, claim, inputs })
     }
 
-    /// The inputs of `StepBody`: all but the hints for the previous proof. Nothing is checked, so
-    /// they may have no witness.
+    /// Returns the inputs of the template `StepBody`. These are all inputs of `Step` except the
+    /// *hints*, the precomputed values with which the circuit verifies the previous proof. This
+    /// function checks nothing, so the circuit may reject the inputs.
     ///
     /// # Errors
-    /// [`InputError`] for points, scalars and signers that do not exist.
+    /// [`InputError`] if a point or a scalar is invalid, or if a signer is not in its committee.
     pub fn body(&self, keys: &Keys, claim: &Claim) -> Result<Inputs, InputError> {
         let old_sums =
             self.previous.as_ref().map_or(Field::ZERO, |previous| previous.claim.hash_of_sums());
@@ -129,7 +136,8 @@ impl Step {
         self.updates.iter().find(|update| update.header.shard == shard)
     }
 
-    /// The root that the old headers descend from.
+    /// Returns the origin from which the old headers descend. If there is a previous proof, this
+    /// verifies it and checks that it ends in the old headers.
     fn origin(&self, keys: &Keys) -> Result<Field, StatementError> {
         let root = root_over(&self.old).ok_or(ClaimError::Shards)?;
         let Some(previous) = &self.previous else { return Ok(root) };
@@ -142,7 +150,7 @@ impl Step {
 }
 
 impl Update {
-    /// A certified header with the committee that has signed it.
+    /// Creates an update from a certified header and the committee that has signed it.
     #[must_use]
     pub fn new(certified: &CertifiedHeader, committee: &Committee) -> Update {
         let CertifiedHeader { header, signatures, .. } = certified;
@@ -169,6 +177,8 @@ impl Update {
         if self.has_quorum() { Ok(()) } else { Err(StatementError::Quorum(old.shard)) }
     }
 
+    /// Returns whether there is exactly a quorum of signatures, all valid and from distinct
+    /// replicas.
     fn has_quorum(&self) -> bool {
         let Update { header, signatures, committee } = self;
         let message = header.poseidon();

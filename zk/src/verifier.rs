@@ -1,17 +1,21 @@
-//! Hints for the circuits that verify a Groth16 proof on BN254 (`circuits/lib/closing.circom` and
-//! what builds on it), and the second opinion about each of their formulas.
+//! Computes the *hints*, the prover's extra inputs, for the circuits that verify a Groth16 proof on
+//! BN254 (`circuits/lib/closing.circom` and the templates that build on it). It is also a second
+//! implementation of their formulas, against which they are tested.
 //!
-//! A claim is a list of words (elements of Fp as integers below 2^254) and relations between them.
-//! Its formulas are written once, over any [`Ring`]: over Fp they say whether a claim is true, over
-//! [`Polynomial`] they give the prover's quotients, and over [`Weight`] the bounds that the circuit
-//! asserts. Nothing here decides anything for a verifier: a wrong hint is a witness that the
-//! circuit refuses.
+//! The circuits work in the scalar field Fr, but the curve's coordinates are in the base field Fp.
+//! So an element of Fp is passed as a *word*, an integer below 2^254. A *claim* is a list of words
+//! with *relations*, which are formulas in the words that must be 0 mod p.
+//!
+//! Each formula is written once, for any [`Ring`]. Over Fp it tells whether a claim is true. Over
+//! [`Polynomial`] it gives the quotients that the prover supplies, and over [`Weight`] the bounds
+//! that the circuit asserts. Soundness does not depend on this code, because the circuit rejects a
+//! wrong hint.
 //!
 //! | module | circuit |
 //! | --- | --- |
 //! | `transcript` | `transcript.circom` |
 //! | `word` | `word.circom` |
-//! | `relation`, `ring` | what `closing.circom` calls relations and weights |
+//! | `relation`, `ring` | the relations and weights of `closing.circom` |
 //! | `closing` | `closing.circom`, `challenge.circom` |
 //! | `g1` | `g1-point.circom` |
 //! | `twist` | `twist.circom` |

@@ -1,9 +1,10 @@
-//! Runs the witness programs that circom writes (WebAssembly, version 2 of its interface): under
-//! Node if the program is a file and there is one, in an interpreter otherwise.
+//! Runs the witness programs that circom generates, which are WebAssembly modules with version 2 of
+//! circom's interface. A program runs in Node if it is a file and Node is installed, and otherwise
+//! in an interpreter.
 //!
-//! The prover solves a witness from the constraints (`solver.rs`), and falls back to these programs
-//! only if that fails. So the slow interpreter is enough, and a WebAssembly compiler would be the
-//! largest dependency of all.
+//! The prover normally solves the witness from the constraints (`solver.rs`), and falls back to
+//! these programs only if that fails. So the slow interpreter is enough, and we avoid a WebAssembly
+//! compiler, which would be our largest dependency.
 
 mod node;
 
@@ -21,49 +22,49 @@ pub struct WitnessProgram {
     file: Option<PathBuf>,
 }
 
-/// Why there is no witness.
+/// The reason why a witness could not be computed.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum WitnessError {
-    /// Not a program, or not one of circom's.
+    /// The module is not valid WebAssembly, or is not one of circom's programs.
     #[error("the witness program does not run")]
     Program(#[from] Error),
-    /// An input that the circuit lacks, or of another size.
+    /// The circuit has no input with this name, or the input has another size.
     #[error("input {name} has {got} elements, the circuit takes {want}")]
     Size {
-        /// The input.
+        /// The name of the input.
         name: &'static str,
-        /// Elements given.
+        /// The number of elements given.
         got: usize,
-        /// Elements it has in the circuit; 0 or less where it has no such input.
+        /// The number of elements that the circuit expects, or 0 or less if it has no such input.
         want: i32,
     },
-    /// Missing inputs.
+    /// Some of the circuit's inputs are missing.
     #[error("{got} input elements given, the circuit takes {want}")]
     Missing {
-        /// Elements given.
+        /// The number of elements given.
         got: usize,
-        /// Elements that the circuit takes.
+        /// The number of elements that the circuit expects.
         want: i32,
     },
-    /// Either of these, in the words of Node.
+    /// The inputs have a wrong size or are incomplete, as reported by the script that runs in Node.
     #[error("{0}")]
     Inputs(String),
-    /// The statement is false: the program has asserted what does not hold.
+    /// An assertion in the program has failed, so the statement is false.
     #[error("there is no witness: the statement is false")]
     False,
-    /// The program has stopped for another reason.
+    /// The program has stopped with an error code other than that of a failed assertion.
     #[error("the witness program stops with code {0}")]
     Stopped(i32),
-    /// A signal that is no field element.
+    /// The program has returned a signal that is not a field element.
     #[error("the witness program gives a number that is no field element")]
     Element,
 }
 
-/// What the program reports by its exception handler, 0 for nothing.
+/// The error code that the program has passed to its exception handler, or 0 if there was no error.
 struct Code(i32);
 
-/// Its code for an assertion that does not hold.
+/// The error code with which a witness program reports a failed assertion.
 const ASSERTION: i32 = 4;
 
 /// One run of the program.
@@ -87,7 +88,8 @@ impl Run {
     }
 }
 
-/// FNV-1a of a name, 64 bits in two halves: how the program knows its inputs.
+/// Returns the 64-bit FNV-1a hash of an input's name, as its high and low half. A witness program
+/// identifies its inputs by this hash.
 fn name_hash(name: &str) -> (i32, i32) {
     let hash = name.bytes().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
         (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3)
@@ -97,20 +99,21 @@ fn name_hash(name: &str) -> (i32, i32) {
 }
 
 impl WitnessProgram {
-    /// Reads a program.
+    /// Loads a witness program from its bytes.
     ///
     /// # Errors
-    /// [`WitnessError::Program`] for bytes that are none.
+    /// [`WitnessError::Program`] if the bytes are not a WebAssembly module.
     pub fn read(bytes: &[u8]) -> Result<WitnessProgram, WitnessError> {
         let engine = Engine::default();
         let module = Module::new(&engine, bytes)?;
         Ok(WitnessProgram { engine, module, file: None })
     }
 
-    /// Reads a program that stays where it is.
+    /// Loads a witness program from `bytes`, the contents of `file`. The file must stay in place,
+    /// because Node runs the program from there.
     ///
     /// # Errors
-    /// As of [`WitnessProgram::read`], for its bytes.
+    /// As for [`WitnessProgram::read`].
     pub(crate) fn of_file(file: &Path, bytes: &[u8]) -> Result<WitnessProgram, WitnessError> {
         Ok(WitnessProgram { file: Some(file.to_owned()), ..WitnessProgram::read(bytes)? })
     }
@@ -135,11 +138,11 @@ impl WitnessProgram {
         Ok(Run { store, instance })
     }
 
-    /// All signals for these inputs, in the order of the constraint system.
+    /// Computes all signals for `inputs`, in the order of the constraint system.
     ///
     /// # Errors
-    /// [`WitnessError::False`] for a false statement; the others for inputs of another circuit and
-    /// broken programs.
+    /// [`WitnessError::False`] if the statement is false. Any other error means that the inputs are
+    /// for another circuit, or that the program is broken.
     pub fn signals(&self, inputs: &Inputs) -> Result<Vec<Fr>, WitnessError> {
         if let Some(signals) = self.file.as_ref().and_then(|file| node::signals(file, inputs)) {
             return signals;
@@ -167,7 +170,7 @@ impl WitnessProgram {
             return Err(WitnessError::Missing { got: given, want });
         }
         let count: i32 = run.call("getWitnessSize", ())?;
-        // Signal by signal the program puts an element where all its exchanges go, little endian.
+        // `getWitness` writes one signal at a time into the program's shared buffer, little endian.
         let index: i32 = run.call("getSharedRWMemoryStart", ())?;
         let index = usize::try_from(index).map_err(|_| WitnessError::Element)?;
         let memory = run.instance.get_memory(&run.store, "memory").ok_or(WitnessError::Element)?;

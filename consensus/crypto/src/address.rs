@@ -1,8 +1,14 @@
 //! Account addresses, their text form, and the names of shards.
 //!
-//! An address is read as a fraction in base 3: its *key path* is floor(key · 3ⁿ / 2²⁵⁶) written
-//! with n trits, most significant first. A shard's word is a prefix of key paths, so the shard of
-//! an account is read off its address.
+//! A *trit* is a digit in base 3. An address, a number of 256 bits, is read as a fraction in
+//! base 3. The first n trits of that fraction are its *key path*: floor(address · 3ⁿ / 2²⁵⁶), with
+//! the most significant trit first. A shard is named by a *word* of trits, and holds the accounts
+//! whose key paths begin with that word. So an account's shard follows from its address.
+//!
+//! An object's address has a recognisable form, which leaves it only 128 bits of hash. The form is
+//! needed because a cut can contain a payment to an object before any cut contains the log entry
+//! that created the object. The ledger cannot look such an object up, so it must see from the
+//! address alone that a program has to receive the payment.
 
 use crate::codec::invalid;
 use bech32::primitives::decode::{CheckedHrpstring, CheckedHrpstringError};
@@ -13,18 +19,18 @@ use std::io::Read;
 use std::ops::Range;
 use std::str::FromStr;
 
-/// Why text is not an address or a shard word. A refused address is never repeated: it may be a
-/// secret in the wrong place.
+/// Why a text is not an address or a shard word. The error never quotes a refused address, because
+/// the text may be a secret that was pasted in the wrong place.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum AddressError {
-    /// Not of the form prefix, `1`, data.
+    /// The text does not have the form prefix, `1`, data.
     #[error("not an address: {0}")]
     Form(&'static str),
-    /// Another network's, or no address at all.
+    /// The prefix is unknown: the text is an address of another ledger, or no address at all.
     #[error("an address begins with \"smt1\", \"smttest1\" or \"smtdev1\"")]
     Prefix,
-    /// The checksum does not fit: mistyped.
+    /// The checksum does not match, so the address is mistyped.
     #[error("address is mistyped: its checksum does not fit")]
     Checksum,
     /// The wrong number of bytes.
@@ -38,12 +44,12 @@ pub enum AddressError {
     /// The four bits after the 32 bytes are not 0.
     #[error("address does not end in zero bits")]
     SpareBits,
-    /// Not trits joined by dots, or more than 9 of them.
+    /// The text is not a list of at most 9 trits separated by dots.
     #[error("not a shard word: {0:?}")]
     ShardWord(String),
 }
 
-/// Which networks' accounts a text address names.
+/// The human-readable prefix of a bech32m address, which identifies the kind of network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Hrp {
     /// `smt`: networks of value.
@@ -58,7 +64,7 @@ impl Hrp {
     /// All prefixes.
     pub const ALL: [Hrp; 3] = [Hrp::Main, Hrp::Test, Hrp::Dev];
 
-    /// The prefix that is written so, in lower case.
+    /// Parses a prefix, which must be in lower case.
     #[must_use]
     pub fn parse(text: &str) -> Option<Hrp> {
         Hrp::ALL.into_iter().find(|hrp| hrp.as_str() == text)
@@ -75,7 +81,7 @@ impl Hrp {
     }
 }
 
-/// Characters of data of a text address: 32 bytes in groups of 5 bits.
+/// The number of data characters in a text address: 32 bytes in groups of 5 bits.
 const DATA_CHARACTERS: usize = 52;
 
 /// An account: the hash of its owner's key, or the address of a shared object.
@@ -85,8 +91,9 @@ pub struct Address(pub [u8; 32]);
 crate::hash::map_key!(Address);
 
 impl Address {
-    /// The address of an object: the first 16 bytes of a hash, then their complement. Finding a key
-    /// with such an address takes 2¹²⁸ hashes, so no key can spend from it.
+    /// Turns `hash` into the address of an object, which is the hash's first 16 bytes followed by
+    /// their bitwise complement. Finding a key whose address has this form takes 2¹²⁸ hashes, so no
+    /// key can spend from it.
     #[must_use]
     pub fn of_object(mut hash: [u8; 32]) -> Address {
         let (first, second) = hash.split_at_mut(16);
@@ -94,14 +101,14 @@ impl Address {
         Address(hash)
     }
 
-    /// Whether it has the form of an object's address. The object need not exist.
+    /// Whether this address has the form of an object's address. The object need not exist.
     #[must_use]
     pub fn is_object(&self) -> bool {
         Address::of_object(self.0) == *self
     }
 
-    /// The first nine trits of its key path. Objects of one family share a shard, however large the
-    /// network is.
+    /// Returns the address's *family*: the first nine trits of its key path. Objects of one family
+    /// share a shard, however large the network is.
     #[must_use]
     pub fn family(&self) -> ShardAddress {
         self.shard(ShardAddress::MAX_LEVEL)
@@ -114,7 +121,7 @@ impl Address {
         text.expect("prefix and 32 bytes are far below bech32m's length limit")
     }
 
-    /// Reads a text form, all lower or all upper case.
+    /// Parses the text form of an address, which must be all lower case or all upper case.
     ///
     /// # Errors
     /// [`AddressError`]: prefix, form, checksum, length or spare bits, asked in this order.
@@ -138,7 +145,8 @@ impl Address {
             *byte = read;
         }
         let address = Address(bytes);
-        // 52 characters are 260 bits: the four left over must be 0, or one address had 16 texts.
+        // 52 characters hold 260 bits. The four spare bits must be 0, or each address would have 16
+        // text forms.
         if address.to_bech32(hrp).eq_ignore_ascii_case(text) {
             Ok((hrp, address))
         } else {
@@ -156,11 +164,11 @@ impl Address {
         }
         let level = level.min(ShardAddress::MAX_LEVEL);
         let count = ShardAddress::count(level);
-        // key · 3^level, 64 bits at a time from the low end; what is carried out of the top is the
-        // whole part.
+        // Compute key · 3^level, 64 bits at a time from the low end. The final carry is the integer
+        // part of key · 3^level / 2²⁵⁶, which is the shard's index.
         let mut carry = 0u128;
         for limb in self.0.as_chunks::<8>().0.iter().rev() {
-            // count ≤ 3⁹ and carry < count: below 2^64 · 3⁹.
+            // This cannot overflow: count ≤ 3⁹ and carry < count, so the result is below 2^64 · 3⁹.
             carry = u128::from(u64::from_be_bytes(*limb))
                 .saturating_mul(count.into())
                 .saturating_add(carry)
@@ -190,13 +198,15 @@ pub struct ShardAddress {
 }
 
 impl ShardAddress {
-    /// The longest word.
+    /// The greatest number of trits in a word.
     pub const MAX_LEVEL: u8 = 9;
 
-    /// The empty word: the whole network, and the only shard of a network with one.
+    /// The empty word, which names the whole network. In a network with one shard, it also names
+    /// that shard.
     pub const ROOT: ShardAddress = ShardAddress { level: 0, index: 0 };
 
-    /// The word of `level` trits whose value is `index`; `None` if there is none.
+    /// Returns the word of `level` trits whose value is `index`, or `None` if either is out of
+    /// range.
     #[must_use]
     pub const fn new(level: u8, index: u32) -> Option<ShardAddress> {
         if level <= Self::MAX_LEVEL && index < Self::count(level) {
@@ -206,10 +216,11 @@ impl ShardAddress {
         }
     }
 
-    /// 3^level for levels up to 9; the count of level 9 above.
+    /// Returns the number of words of `level` trits, which is 3^level. A level above 9 counts as 9.
     #[must_use]
     pub const fn count(level: u8) -> u32 {
-        // A match of constants: `pow` would be one more sum that could overflow.
+        // Constants are used instead of `pow`, which would be one more operation that could
+        // overflow.
         match level {
             0 => 1,
             1 => 3,
@@ -230,7 +241,8 @@ impl ShardAddress {
         (0..Self::count(level)).map(move |index| ShardAddress { level, index })
     }
 
-    /// The indices of the words of `level` that begin with this one; none if this one is longer.
+    /// Returns the indices of the words of `level` trits that begin with this word. The range is
+    /// empty if this word has more than `level` trits.
     #[must_use]
     pub fn indices(self, level: u8) -> Range<usize> {
         let count = level.checked_sub(self.level).map_or(0, Self::count) as usize;
@@ -244,8 +256,11 @@ impl ShardAddress {
             .filter_map(move |index| ShardAddress::new(level, u32::try_from(index).ok()?))
     }
 
-    /// The first candidate of each shard of `level`, in shard order. For n shards that takes about
-    /// n · ln n random candidates, where a search for each shard would take n².
+    /// Draws from `candidates` until it has found an address in every shard of `level`. Returns the
+    /// value that came with the first address in each shard, in shard order.
+    ///
+    /// For n shards this takes about n · ln n random candidates, whereas a separate search for each
+    /// shard would take n².
     pub fn first_of_each<T>(
         level: u8,
         mut candidates: impl Iterator<Item = (Address, T)>,
@@ -271,7 +286,7 @@ impl ShardAddress {
         self.index
     }
 
-    /// Trit `i`, 0 the most significant; `None` from `level` on.
+    /// Returns trit `i`, where trit 0 is the most significant, or `None` if `i` is `level` or more.
     #[must_use]
     pub fn trit(&self, i: u8) -> Option<u8> {
         let below = self.level.checked_sub(i)?.checked_sub(1)?;
@@ -285,7 +300,8 @@ impl ShardAddress {
         Some(ShardAddress { level: self.level.checked_sub(1)?, index: self.index / 3 })
     }
 
-    /// The word with `trit` (0, 1, 2) added; `None` for another trit or at level 9.
+    /// Returns this word with `trit` appended, or `None` if `trit` is above 2 or the word already
+    /// has 9 trits.
     #[must_use]
     pub fn child(&self, trit: u8) -> Option<ShardAddress> {
         if trit > 2 {
@@ -314,7 +330,8 @@ impl ShardAddress {
         Some(ShardAddress { level, index: self.index.checked_div(Self::count(dropped))? })
     }
 
-    /// Whether `address` lives here: whether this word is a prefix of its key path.
+    /// Whether `address` belongs to this shard, that is, whether this word is a prefix of its key
+    /// path.
     #[must_use]
     #[inline]
     pub fn contains(&self, address: &Address) -> bool {

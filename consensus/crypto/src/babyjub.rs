@@ -1,18 +1,20 @@
-//! EdDSA-Poseidon on BabyJubJub, equal to circomlib's `EdDSAPoseidonVerifier` and circomlibjs.
+//! EdDSA-Poseidon signatures on BabyJubJub, compatible with circomlib's `EdDSAPoseidonVerifier` and
+//! with circomlibjs.
 //!
-//! The curve is a·x² + y² = 1 + d·x²·y² over the scalar field of BN254, a = 168700, d = 168696,
-//! with a group of order 8·l. A signature (R, S) of m under A is valid iff S < l and S·B₈ = R +
-//! Poseidon(Rx, Ry, Ax, Ay, m)·(8·A), where B₈ generates the subgroup of order l, and 8·A ≠ 0 (the
-//! circuit refuses a small-order key the same way).
+//! The curve is a·x² + y² = 1 + d·x²·y² over the scalar field of BN254, with a = 168700, d = 168696
+//! and a group of order 8·l. B₈ generates the subgroup of order l. A signature (R, S) of m under
+//! the key A is valid iff S < l, S·B₈ = R + Poseidon(Rx, Ry, Ax, Ay, m)·(8·A), and 8·A ≠ 0. The
+//! circuit refuses keys of small order in the same way.
 //!
-//! Arithmetic is arkworks' `ark-ed-on-bn254`: the same curve written with a = 1, by X = √a·x. The
-//! map keeps sums, so only the two borders (packing, and the hash over x) convert.
+//! The arithmetic comes from arkworks' `ark-ed-on-bn254`, which writes the same curve with a = 1 by
+//! substituting X = √a·x. The substitution preserves point addition, so coordinates are converted
+//! only where a point is packed or unpacked, and where its x is hashed.
 //!
-//! A check is of the same few keys again and again, those of committees: [`JubKeyCache`] remembers
-//! multiples of them.
+//! Verification mostly uses the same few keys, those of the committees. So [`JubKeyCache`] keeps a
+//! table of precomputed multiples for each key, which the code calls a *comb*.
 //!
-//! Neither arkworks' scalar multiplication nor the comb is constant time. Only a replica signs with
-//! these keys, once per epoch.
+//! Scalar multiplication does not run in constant time, whether by arkworks or with a comb. We
+//! accept this timing leak because only replicas sign with these keys, and only once per epoch.
 #![expect(clippy::arithmetic_side_effects, reason = "field and group operations do not overflow")]
 
 use super::cache::Cache;
@@ -30,13 +32,14 @@ use std::io::Read;
 use std::sync::{Arc, LazyLock};
 use zeroize::Zeroize;
 
-/// √168700, the smaller root; its choice cancels out, since both borders use it.
+/// The smaller square root of 168700. The choice of root does not matter, because the conversions
+/// in both directions use the same one.
 const SQRT_A: Base =
     MontFp!("7214280148105020021932206872019688659210616427216992810330019057549499971851");
 /// 1 / √168700.
 const SQRT_A_INVERSE: Base =
     MontFp!("2957874849018779266517920829765869116077630550401372566248359756137677864698");
-/// d / a, the other form's d.
+/// The coefficient d of the curve in arkworks' form, which is d / a.
 const D_OVER_A: Base =
     MontFp!("9706598848417545097372247223557719406784115219466060233080913168975159366771");
 /// circomlib's B₈.
@@ -46,7 +49,7 @@ const BASE8_Y: Base =
     MontFp!("16950150798460657717958625567821834550301663161624707787222815936182638968203");
 
 impl Point for EdwardsProjective {
-    type Kept = EdwardsAffine;
+    type TableEntry = EdwardsAffine;
     const TEETH: usize = 6;
     const SPACING: usize = 42;
 
@@ -54,11 +57,11 @@ impl Point for EdwardsProjective {
         ark_ff::Zero::zero()
     }
 
-    fn plus(self, kept: &EdwardsAffine) -> Self {
-        self + kept
+    fn plus(self, entry: &EdwardsAffine) -> Self {
+        self + entry
     }
 
-    fn keep(points: Vec<Self>) -> Vec<EdwardsAffine> {
+    fn to_table(points: Vec<Self>) -> Vec<EdwardsAffine> {
         EdwardsProjective::normalize_batch(&points)
     }
 }
@@ -82,7 +85,7 @@ fn coordinates(point: &EdwardsAffine) -> Circom {
     Circom { x: point.x * SQRT_A_INVERSE, y: point.y }
 }
 
-/// Whether x counts as negative: above (p − 1)/2.
+/// Whether x counts as negative, which means that it is above (p − 1)/2.
 fn is_negative(x: &Base) -> bool {
     x.into_bigint() > Base::MODULUS_MINUS_ONE_DIV_TWO
 }
@@ -107,7 +110,8 @@ fn scalar_bytes(scalar: Scalar) -> [u8; 32] {
     to_little_endian(&scalar.into_bigint())
 }
 
-/// circomlibjs' `packPoint`: y little endian, the top bit set iff x is negative.
+/// Packs a point like circomlibjs' `packPoint`: y in little endian, with the top bit set iff x is
+/// negative.
 fn pack(point: &EdwardsAffine) -> [u8; 32] {
     let Circom { x, y } = coordinates(point);
     let mut bytes = to_little_endian(&y.into_bigint());
@@ -117,7 +121,8 @@ fn pack(point: &EdwardsAffine) -> [u8; 32] {
     bytes
 }
 
-/// Sign and y of a packed point; `None` if y is not below p, or the sign is set where x = 0.
+/// Splits a packed point into the sign of x and the coordinate y. Returns `None` if y is not below
+/// p, or if the sign bit is set although x = 0.
 fn split(packed: &[u8; 32]) -> Option<(bool, Base)> {
     let mut bytes = *packed;
     let last = bytes.last_mut()?;
@@ -128,11 +133,12 @@ fn split(packed: &[u8; 32]) -> Option<(bool, Base)> {
     (!(negative && x_is_zero)).then_some((negative, y))
 }
 
-/// The point, if `packed` is the one encoding of a point of the curve (of any order).
+/// Decodes a point of any order. Returns `None` unless `packed` is the canonical encoding of a
+/// point on the curve.
 fn unpack(packed: &[u8; 32]) -> Option<EdwardsAffine> {
     let (negative, y) = split(packed)?;
     let y2 = y.square();
-    // d/a is no square, so the denominator is never 0.
+    // d/a is not a square, so the denominator is never 0.
     let x2 = (Base::ONE - y2) * (Base::ONE - D_OVER_A * y2).inverse()?;
     let mut x = x2.sqrt()?;
     if is_negative(&(x * SQRT_A_INVERSE)) != negative {
@@ -141,30 +147,33 @@ fn unpack(packed: &[u8; 32]) -> Option<EdwardsAffine> {
     Some(EdwardsAffine::new_unchecked(x, y))
 }
 
-/// Poseidon(Rx, Ry, Ax, Ay, m), reduced mod l: it only ever multiplies a point of order l.
+/// Computes Poseidon(Rx, Ry, Ax, Ay, m) mod l. The reduction is harmless, because the result only
+/// ever multiplies a point of order l.
 fn challenge(r: &EdwardsAffine, a: &EdwardsAffine, message: &Field) -> Scalar {
     let (r, a) = (coordinates(r), coordinates(a));
     let hash = permute(&[r.x, r.y, a.x, a.y, message.to_ark()]);
     Scalar::from_le_bytes_mod_order(&to_little_endian(&hash.into_bigint()))
 }
 
-/// What a check needs of a key A: itself, and multiples of 8·A.
+/// A public key A that is prepared for verification: its point, and precomputed multiples of 8·A.
 struct Prepared {
     key: EdwardsAffine,
     eight: Comb<EdwardsProjective>,
 }
 
 impl Prepared {
-    /// `None` if `key` is no point, or one of small order: nothing verifies under it.
+    /// Prepares `key`. Returns `None` if it is not a curve point or has small order, because no
+    /// signature is valid under such a key.
     fn new(key: &JubPublicKey) -> Option<Prepared> {
         let key = unpack(&key.0)?;
         let eight = key.into_group().double().double().double();
         (!eight.is_zero()).then(|| Prepared { key, eight: Comb::new(eight) })
     }
 
+    /// Evaluates the verification equation. Returns `None` if the signature is malformed.
     fn check(&self, message: &Field, signature: &JubSignature) -> Option<bool> {
         let r = unpack(signature.0.first_chunk()?)?;
-        // `from_bigint` refuses S ≥ l: S and S + l would both pass the equation.
+        // `from_bigint` refuses S ≥ l. Otherwise S and S + l would both satisfy the equation.
         let s = Scalar::from_bigint(little_endian(signature.0.last_chunk()?))?;
         let minus_k = -challenge(&r, &self.key, message);
         Some(
@@ -174,26 +183,26 @@ impl Prepared {
     }
 }
 
-/// A bounded memory of keys and their multiples, 4 KiB a key once it is used: it spares a check
-/// half of its cost.
+/// A bounded cache of keys and their precomputed multiples. Each cached key takes 4 KiB and halves
+/// the cost of a verification.
 #[derive(Debug)]
 pub struct JubKeyCache(Cache<Option<Arc<Prepared>>>);
 
 impl JubKeyCache {
-    /// A cache of so many keys; 0 makes one that remembers nothing.
+    /// Creates a cache with room for `keys` keys. With 0, nothing is cached.
     #[must_use]
     pub fn new(keys: usize) -> JubKeyCache {
         JubKeyCache(Cache::new(keys))
     }
 }
 
-/// A packed BabyJubJub public key: canonical bytes; whether they are a key one may use says
-/// [`JubPublicKey::is_valid`].
+/// A packed BabyJubJub public key. The bytes are canonical, but only [`JubPublicKey::is_valid`]
+/// checks that they are a usable key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize)]
 pub struct JubPublicKey([u8; 32]);
 
 impl JubPublicKey {
-    /// Takes circomlibjs' packed form.
+    /// Reads a key in circomlibjs' packed form.
     ///
     /// # Errors
     /// [`DecodeError::Malformed`] for bytes that `packPoint` never writes.
@@ -210,8 +219,8 @@ impl JubPublicKey {
         &self.0
     }
 
-    /// Whether this is a point of the curve, of the prime-order subgroup, and not the neutral one.
-    /// Asked when a committee is built. Cost: well under 1 ms.
+    /// Whether this key is a curve point in the prime-order subgroup, other than the neutral point.
+    /// The check runs when a committee is built, and takes well under 1 ms.
     #[must_use]
     pub fn is_valid(&self) -> bool {
         unpack(&self.0).is_some_and(|point| {
@@ -233,7 +242,8 @@ impl JubPublicKey {
         Prepared::new(self).is_some_and(|key| key.check(message, signature).unwrap_or(false))
     }
 
-    /// [`JubPublicKey::verify`] with a key that `cache` knows or will know.
+    /// Verifies like [`JubPublicKey::verify`], but takes the prepared key from `cache`, adding it
+    /// if it is missing.
     #[must_use]
     pub fn verify_cached(
         &self,
@@ -259,7 +269,8 @@ impl fmt::Debug for JubPublicKey {
     }
 }
 
-/// A signature: R packed, then S little endian. Any 64 bytes; the check decides.
+/// A signature: the packed point R, then S in little endian. Any 64 bytes decode, and only
+/// verification rejects malformed ones.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
 pub struct JubSignature(pub [u8; 64]);
 
@@ -279,8 +290,9 @@ pub struct JubSecretKey {
 }
 
 impl JubSecretKey {
-    /// The key of `seed`: 64 bytes of BLAKE3 in its own context, little endian, mod l; a counter
-    /// byte after the seed moves on from the zero scalar (chance 2⁻²⁵¹).
+    /// Derives a key from `seed`. The scalar is 64 bytes of BLAKE3 output in a dedicated context,
+    /// read as little endian, mod l. If the scalar is zero (probability 2⁻²⁵¹), a counter byte
+    /// after the seed is incremented and the derivation is repeated.
     #[must_use]
     pub fn from_seed(mut seed: [u8; 32]) -> JubSecretKey {
         let mut counter = 0u8;
@@ -303,13 +315,14 @@ impl JubSecretKey {
         self.public
     }
 
-    /// Signs `message`. The nonce is a hash of seed and message: no randomness, and no two messages
-    /// share one.
+    /// Signs `message`. The nonce is a hash of the seed and the message, so signing needs no
+    /// randomness and no two messages share a nonce.
     #[must_use]
     pub fn sign(&self, message: &Field) -> JubSignature {
         let nonce = wide(CONTEXT_JUB_NONCE, &[&self.seed, message.as_bytes()]);
         let r = multiples([(&BASE, scalar_bytes(nonce))]).into_affine();
-        // S = r + h·8·k, for S·B₈ = R + h·(8·A).
+        // S = r + h·8·k satisfies the verification equation S·B₈ = R + h·(8·A), where r is the
+        // nonce, h the challenge and k the secret scalar.
         let eight_k = self.scalar.double().double().double();
         let s = nonce + challenge(&r, &self.point, message) * eight_k;
         let mut bytes = [0; 64];
@@ -323,7 +336,8 @@ impl JubSecretKey {
     }
 }
 
-/// 64 bytes of BLAKE3 over `parts` in `context`, little endian, mod l (bias below 2⁻²⁶⁰).
+/// Hashes `parts` to a scalar: 64 bytes of BLAKE3 output in `context`, read as little endian, mod
+/// l. The bias is below 2⁻²⁶⁰.
 fn wide(context: &str, parts: &[&[u8]]) -> Scalar {
     let mut hasher = blake3::Hasher::new_derive_key(context);
     for part in parts {

@@ -1,15 +1,15 @@
-//! A bounded cache of what is computed from 32 bytes: a key, or a digest.
+//! A bounded cache of values that are computed from 32 bytes, such as a public key or a digest.
 
 use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 type Entry<V> = Option<([u8; 32], V)>;
 
-/// A fixed number of slots, each with a lock of its own. The first bytes of a key choose its slot;
-/// a new key replaces the one there.
+/// A direct-mapped cache: a fixed number of slots, each with its own lock. The first bytes of a key
+/// choose its slot, and a new key evicts the slot's previous entry.
 ///
-/// It holds only what `compute` returned for the same bytes, so nobody can make it answer falsely.
-/// Flooding it with keys costs others no more than having no cache.
+/// The cache holds only what `compute` returned for the same bytes, so an attacker cannot make it
+/// return a wrong value. Flooding it with keys is no worse for other users than having no cache.
 pub struct Cache<V>(Box<[Mutex<Entry<V>>]>);
 
 impl<V: Clone> Cache<V> {
@@ -24,33 +24,33 @@ impl<V: Clone> Cache<V> {
         let first = u64::from_le_bytes([a, b, c, d, e, f, g, h]);
         let index =
             first.checked_rem(self.0.len() as u64).and_then(|index| usize::try_from(index).ok());
-        // An entry is replaced at once, so a thread that panicked while it held the lock has left a
-        // whole one.
+        // A poisoned lock is safe to use: an entry is replaced in one assignment, so a panic cannot
+        // leave it half written.
         index
             .and_then(|index| self.0.get(index))
             .map(|slot| slot.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// What is remembered for `key`.
+    /// Returns the cached value for `key`, if there is one.
     #[must_use]
     pub fn held(&self, key: &[u8; 32]) -> Option<V> {
         let slot = self.slot(key)?;
         slot.as_ref().filter(|(held, _)| held == key).map(|(_, value)| value.clone())
     }
 
-    /// The same, but it is forgotten now.
+    /// Removes and returns the cached value for `key`, if there is one.
     pub fn take(&self, key: &[u8; 32]) -> Option<V> {
         self.slot(key)?.take_if(|(held, _)| held == key).map(|(_, value)| value)
     }
 
-    /// Remembers a value.
+    /// Caches `value` for `key`, evicting the slot's previous entry.
     pub fn hold(&self, key: &[u8; 32], value: V) {
         if let Some(mut slot) = self.slot(key) {
             *slot = Some((*key, value));
         }
     }
 
-    /// What `compute` gives for `key`, remembered or computed.
+    /// Returns the cached value for `key`, or calls `compute` and caches its result.
     pub fn get(&self, key: &[u8; 32], compute: impl FnOnce() -> V) -> V {
         self.held(key).unwrap_or_else(|| {
             let value = compute();

@@ -1,14 +1,15 @@
-//! The canonical byte form: borsh with bounds.
+//! The canonical byte encoding: borsh, with bounds on the lengths of lists.
 //!
-//! borsh has fixed order, fixed width, little endian, and one form per value. Decoding refuses
-//! trailing bytes, any list longer than its bound (before allocating for it), and whatever a type's
-//! own rule refuses; so `to_bytes(from_bytes(b)) == b` for every accepted `b`.
+//! Borsh uses a fixed field order, fixed widths and little endian, and has one encoding per value.
+//! Decoding refuses trailing bytes, any list that is longer than its bound (before allocating for
+//! it), and any value that breaks its type's own rules. So `to_bytes(from_bytes(b)) == b` for every
+//! accepted `b`.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io::{Error, ErrorKind, Read, Write};
 use std::ops::Deref;
 
-/// Why bytes are not a value.
+/// Why decoding failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum DecodeError {
@@ -28,10 +29,11 @@ pub enum DecodeError {
     WeakKey,
 }
 
-/// Text of the error a decoder raises for a small-order key; turned into [`DecodeError::WeakKey`].
+/// The error text with which a decoder reports a key of small order. `from_bytes` turns it into
+/// [`DecodeError::WeakKey`].
 pub(crate) const WEAK_KEY: &str = "weak_key";
 
-/// A value with one byte form.
+/// A value that has exactly one byte encoding.
 pub trait Canonical: BorshSerialize + BorshDeserialize {
     /// The canonical bytes.
     #[must_use]
@@ -63,7 +65,8 @@ impl<T: BorshSerialize + BorshDeserialize> Canonical for T {}
 /// The canonical bytes of anything that can be written, borrowed tuples included.
 #[must_use]
 pub fn to_bytes<T: BorshSerialize + ?Sized>(value: &T) -> Vec<u8> {
-    // Counting costs less than moving a growing vector, or filling the caches with unused room.
+    // Computing the length first is cheaper than growing the vector, or than allocating too much
+    // and filling the caches with unused space.
     let mut bytes = Vec::with_capacity(borsh::object_length(value).unwrap_or(0));
     // Writing to a vector fails only for a list over 2^32 items, which no bounded type can hold.
     if value.serialize(&mut bytes).is_err() {
@@ -72,7 +75,7 @@ pub fn to_bytes<T: BorshSerialize + ?Sized>(value: &T) -> Vec<u8> {
     bytes
 }
 
-/// Error of a type's own decoding rule.
+/// Creates the error that a decoder returns when a value breaks its type's `rule`.
 #[must_use]
 pub fn invalid(rule: &'static str) -> Error {
     Error::new(ErrorKind::InvalidData, rule)
@@ -137,8 +140,8 @@ impl<T: BorshDeserialize, const MAX: usize> BorshDeserialize for Bounded<T, MAX>
         if count > MAX {
             return Err(invalid("list longer than its bound"));
         }
-        // Items come from the input one by one, so a false count costs at most this first
-        // reservation.
+        // The count is untrusted, so reserve little and grow as items are actually decoded. A false
+        // count then costs at most this first allocation.
         let mut items = Vec::with_capacity(count.min(64));
         for _ in 0..count {
             items.push(T::deserialize_reader(reader)?);

@@ -1,33 +1,36 @@
-//! Multiples of points that are used again and again: base points, and the keys of committees (Lim
-//! and Lee's comb).
+//! Fast scalar multiplication of points that are used repeatedly, such as base points and committee
+//! keys, by Lim and Lee's comb method.
 //!
-//! Not constant time: for points and scalars that everybody may know.
+//! A *comb* reads several evenly spaced bits of the scalar at once, its *teeth*, and looks up their
+//! combined contribution in a precomputed table. It does not run in constant time, so it is meant
+//! for public points and scalars.
 #![expect(clippy::arithmetic_side_effects, reason = "group operations do not overflow")]
 
 use std::ops::Add;
 
-/// A point of a curve, as it is summed up.
+/// A curve point, in the representation that is used to accumulate sums.
 pub(super) trait Point: Copy + Add<Output = Self> {
-    /// The same as a table holds it.
-    type Kept;
-    /// Bits of a scalar that are looked up together.
+    /// The representation of a point in a comb's table.
+    type TableEntry;
+    /// The number of scalar bits that are looked up together.
     const TEETH: usize;
-    /// How far they are apart: together they cover every scalar.
+    /// The distance between two teeth, in bits. `TEETH * SPACING` must cover every bit of a scalar.
     const SPACING: usize;
 
     /// The neutral point.
     fn zero() -> Self;
-    /// The sum with a point of a table.
-    fn plus(self, kept: &Self::Kept) -> Self;
-    /// Points as a table holds them.
-    fn keep(points: Vec<Self>) -> Vec<Self::Kept>;
+    /// Adds a point from a table to this point.
+    fn plus(self, entry: &Self::TableEntry) -> Self;
+    /// Converts points to the representation that a table stores.
+    fn to_table(points: Vec<Self>) -> Vec<Self::TableEntry>;
 }
 
-/// A point P as the sums of some of 2^(SPACING·i)·P, i < TEETH.
-pub(super) struct Comb<P: Point>(Vec<P::Kept>);
+/// The table for a point P. It holds the sum of every subset of the points 2^(SPACING·i)·P, for i <
+/// TEETH.
+pub(super) struct Comb<P: Point>(Vec<P::TableEntry>);
 
 impl<P: Point> Comb<P> {
-    /// Cost: 2^TEETH additions and about 256 doublings.
+    /// Builds the table for the point `tooth`, with 2^TEETH additions and about 256 doublings.
     pub(super) fn new(mut tooth: P) -> Comb<P> {
         let mut sums = vec![P::zero()];
         for _ in 0..P::TEETH {
@@ -35,11 +38,12 @@ impl<P: Point> Comb<P> {
             sums.extend(with_tooth);
             (0..P::SPACING).for_each(|_| tooth = tooth + tooth);
         }
-        Comb(P::keep(sums))
+        Comb(P::to_table(sums))
     }
 
-    /// The sum for the bits `at`, `at` + SPACING, … of a scalar.
-    fn sum(&self, scalar: &[u8; 32], at: usize) -> Option<&P::Kept> {
+    /// Reads the bits `at`, `at` + SPACING, … of `scalar`, and returns the table entry whose index
+    /// these bits form.
+    fn sum(&self, scalar: &[u8; 32], at: usize) -> Option<&P::TableEntry> {
         let bit = |position: usize| {
             scalar.get(position / 8).map_or(0, |byte| usize::from(byte >> (position % 8) & 1))
         };
@@ -49,8 +53,8 @@ impl<P: Point> Comb<P> {
     }
 }
 
-/// Σ scalar·point, scalars little endian. Cost: SPACING doublings, and as many additions for each
-/// point.
+/// Computes Σ scalar·point over `terms`, whose scalars are little endian. This costs SPACING
+/// doublings in all, and SPACING additions for each point.
 pub(super) fn multiples<P: Point, const N: usize>(terms: [(&Comb<P>, [u8; 32]); N]) -> P {
     let mut total = P::zero();
     for at in (0..P::SPACING).rev() {

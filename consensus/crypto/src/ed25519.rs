@@ -1,16 +1,18 @@
-//! ed25519 under [ZIP-215](https://zips.z.cash/zip-0215) rules, single and in batches.
+//! Ed25519 signatures under the [ZIP-215](https://zips.z.cash/zip-0215) rules, verified singly or
+//! in batches.
 //!
-//! ZIP-215 says exactly which signatures are valid: `A` and `R` may be any encoding of any curve
-//! point, `S` is below the group order, and the equation is checked times the cofactor. Batch and
-//! single check then accept the same set, so replicas that verify one way and the other never
-//! disagree.
+//! ZIP-215 defines exactly which signatures are valid: the key `A` and the nonce `R` may be any
+//! encoding of any curve point, `S` is below the group order, and the equation is multiplied by the
+//! cofactor. Batch and single verification then accept the same signatures, so replicas agree
+//! whichever method they use.
 //!
-//! One rule is added: a key of small order is refused when it is decoded, since anyone can sign for
-//! it. Whether the bytes are a curve point at all is decided at the first check and not at
-//! decoding: it costs a square root (about 4 µs), and the check needs it anyway.
+//! We add one rule: decoding refuses a key of small order, since anyone can sign for it. Decoding
+//! does not check that the bytes are a curve point, because that costs a square root (about 4 µs),
+//! which verification has to compute anyway.
 //!
-//! [`batch`] checks many signatures with one equation. [`lanes`] evaluates it eight points at a
-//! time where the processor can. [`KeyCache`] keeps the points of keys.
+//! [`batch`] checks many signatures with one equation. [`lanes`] evaluates that equation eight
+//! points at a time on processors with AVX-512. [`KeyCache`] caches decompressed keys. `B` is the
+//! base point throughout.
 
 mod batch;
 #[cfg(target_arch = "x86_64")]
@@ -38,10 +40,12 @@ use batch::Engine;
 /// A signature to check: the key, the signed digest and the signature.
 pub type Item = (PublicKey, Digest, Signature);
 
-/// The seven `y` (little endian, sign bit clear) under which a point of small order can be written;
-/// with either sign bit they make 14 encodings. The group of order 8 has y = 0, 1, −1 and ±y₈; 0
-/// and 1 fit below 2²⁵⁵ once more as p and p + 1. Encodings with the sign bit set at x = 0 are
-/// among the 14: ZIP-215 accepts them as points.
+/// The seven values of `y` (little endian, sign bit clear) that encode a point of small order. With
+/// either sign bit, they make 14 encodings.
+///
+/// The subgroup of order 8 has y = 0, 1, −1 and ±y₈. The values 0 and 1 each have a second encoding
+/// below 2²⁵⁵, namely p and p + 1. The 14 include encodings with x = 0 and the sign bit set,
+/// because ZIP-215 accepts those as points.
 const SMALL_ORDER_Y: [[u8; 32]; 7] = [
     first_byte(0x00),
     first_byte(0x01),
@@ -81,13 +85,13 @@ fn is_small_order(bytes: &[u8; 32]) -> bool {
     SMALL_ORDER_Y.contains(&y)
 }
 
-/// An ed25519 public key that is not of small order. May be no curve point: then nothing verifies
-/// under it.
+/// An ed25519 public key that is not of small order. The bytes need not be a curve point, in which
+/// case no signature is valid under the key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize)]
 pub struct PublicKey([u8; 32]);
 
 impl PublicKey {
-    /// Takes a key from outside.
+    /// Reads a key from untrusted bytes.
     ///
     /// # Errors
     /// [`DecodeError::WeakKey`] for each of the 14 encodings of a point of small order.
@@ -108,24 +112,28 @@ impl PublicKey {
         VerificationKey::try_from(self.0).is_ok_and(|key| key.verify(&signature, message).is_ok())
     }
 
-    /// [`PublicKey::verify`] with a key that `cache` knows or will know. Cost: about 33 µs then.
+    /// Verifies like [`PublicKey::verify`], but takes the decompressed key from `cache`, adding it
+    /// if it is missing. Costs about 33 µs if the key is cached.
     #[must_use]
     pub fn verify_cached(&self, message: &[u8], signature: &Signature, cache: &KeyCache) -> bool {
         self.equation(message, signature).is_some_and(|(minus_k, s, r)| {
             let sum = |key| EdwardsPoint::vartime_double_scalar_mul_basepoint(&minus_k, &key, &s);
-            cache.point(self).is_some_and(|key| is_nonce(sum(key), r))
+            cache.point(self).is_some_and(|key| matches_nonce(sum(key), r))
         })
     }
 
-    /// [`PublicKey::verify`] for a committee member, with cached multiples of its key: 40 to 72 KiB
-    /// a key, for about 1,000 keys. Cost: two thirds of [`PublicKey::verify_cached`], less with
-    /// AVX-512 IFMA. Not for keys that others choose freely.
+    /// Verifies like [`PublicKey::verify`], using cached multiples of a committee member's key.
+    ///
+    /// This costs two thirds of [`PublicKey::verify_cached`], and less with AVX-512 IFMA. The cache
+    /// holds about 1,000 keys of 40 to 72 KiB each, so do not use this method for keys that others
+    /// can choose freely.
     #[must_use]
     pub fn verify_member(&self, message: &[u8], signature: &Signature) -> bool {
         self.multiples().is_some_and(|key| self.verify_with(&key, &BASE, message, signature))
     }
 
-    /// The multiples of a member's key; `None` if it is no point.
+    /// Returns the multiples of a committee member's key, computing and caching them on first use.
+    /// Returns `None` if the key is not a curve point.
     fn multiples(&self) -> Option<Arc<Multiples>> {
         let members = || MEMBERS.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = members().get(self) {
@@ -140,7 +148,8 @@ impl PublicKey {
         Some(multiples)
     }
 
-    /// The same with these multiples of the key and of B, which must be of one kind.
+    /// Verifies `signature` with precomputed multiples of this key and of the base point. `key` and
+    /// `base` must be the same variant of `Multiples`.
     fn verify_with(
         &self,
         key: &Multiples,
@@ -151,7 +160,7 @@ impl PublicKey {
         let Some((minus_k, s, r)) = self.equation(message, signature) else { return false };
         match (key, base) {
             (Multiples::Comb(key), Multiples::Comb(base)) => {
-                is_nonce(multiples([(key, minus_k.to_bytes()), (base, s.to_bytes())]), r)
+                matches_nonce(multiples([(key, minus_k.to_bytes()), (base, s.to_bytes())]), r)
             }
             #[cfg(target_arch = "x86_64")]
             (Multiples::Lanes(key), Multiples::Lanes(base)) => {
@@ -162,7 +171,8 @@ impl PublicKey {
         }
     }
 
-    /// −k, S and R of the equation 8·(S·B − k·A − R) = 0. `None` if S is not below the group order.
+    /// Returns −k, S and R of the verification equation 8·(S·B − k·A − R) = 0, where k is the
+    /// challenge hash. Returns `None` if S is not below the group order.
     #[allow(clippy::arithmetic_side_effects, reason = "scalars: no result is out of range")]
     fn equation(
         &self,
@@ -205,7 +215,7 @@ impl fmt::Display for PublicKey {
 }
 
 impl Point for EdwardsPoint {
-    type Kept = EdwardsPoint;
+    type TableEntry = EdwardsPoint;
     const TEETH: usize = 8;
     const SPACING: usize = 32;
 
@@ -214,24 +224,24 @@ impl Point for EdwardsPoint {
     }
 
     #[allow(clippy::arithmetic_side_effects, reason = "points: no result is out of range")]
-    fn plus(self, kept: &EdwardsPoint) -> Self {
-        self + kept
+    fn plus(self, entry: &EdwardsPoint) -> Self {
+        self + entry
     }
 
-    fn keep(points: Vec<Self>) -> Vec<Self> {
+    fn to_table(points: Vec<Self>) -> Vec<Self> {
         points
     }
 }
 
-/// Whether `r` is a point R with 8·(sum − R) = 0.
+/// Whether `r` encodes a point R with 8·(sum − R) = 0.
 #[allow(clippy::arithmetic_side_effects, reason = "points: no result is out of range")]
-fn is_nonce(sum: EdwardsPoint, r: [u8; 32]) -> bool {
+fn matches_nonce(sum: EdwardsPoint, r: [u8; 32]) -> bool {
     CompressedEdwardsY(r)
         .decompress()
         .is_some_and(|nonce| (sum - nonce).mul_by_cofactor().is_identity())
 }
 
-/// Multiples of a point that is used again and again.
+/// Precomputed multiples of a point that is used repeatedly.
 enum Multiples {
     Comb(Comb<EdwardsPoint>),
     #[cfg(target_arch = "x86_64")]
@@ -239,7 +249,7 @@ enum Multiples {
 }
 
 impl Multiples {
-    /// The fastest kind on this processor.
+    /// Precomputes the multiples of `point` in the form that is fastest on this processor.
     fn new(point: EdwardsPoint) -> Multiples {
         #[cfg(target_arch = "x86_64")]
         if let Some(table) = lanes::table(point) {
@@ -249,14 +259,14 @@ impl Multiples {
     }
 }
 
-/// Multiples of B.
+/// The precomputed multiples of the base point.
 static BASE: LazyLock<Multiples> = LazyLock::new(|| Multiples::new(ED25519_BASEPOINT_POINT));
 
-/// Multiples of committees' keys. Not a [`Cache`]: two keys in one of its slots would cost
-/// milliseconds for each signature.
+/// The precomputed multiples of committee members' keys. This is not a [`Cache`], because two keys
+/// that shared a slot would keep evicting each other, which costs milliseconds per signature.
 static MEMBERS: Mutex<BTreeMap<PublicKey, Arc<Multiples>>> = Mutex::new(BTreeMap::new());
 
-/// Most keys in [`MEMBERS`].
+/// The greatest number of keys in [`MEMBERS`].
 const MEMBERS_MAX: usize = 1024;
 
 /// A bounded cache of decompressed keys, about 220 bytes each. It saves 4 of the 37 µs of a single
@@ -265,24 +275,26 @@ const MEMBERS_MAX: usize = 1024;
 pub struct KeyCache(Cache<Option<EdwardsPoint>>);
 
 impl KeyCache {
-    /// A cache of so many keys; 0 makes one that remembers nothing.
+    /// Creates a cache with room for `keys` keys. With 0, nothing is cached.
     #[must_use]
     pub fn new(keys: usize) -> KeyCache {
         KeyCache(Cache::new(keys))
     }
 
-    /// The point, remembered or computed; `None` if `key` is none.
+    /// Returns the decompressed `key`, from the cache if possible, or `None` if it is not a curve
+    /// point.
     fn point(&self, key: &PublicKey) -> Option<EdwardsPoint> {
         self.0.get(&key.0, || key.decompress())
     }
 }
 
-/// An ed25519 signature: `R`, then `S` little endian. Any 64 bytes; the check decides.
+/// An ed25519 signature: `R`, then `S` in little endian. Any 64 bytes decode, and only verification
+/// rejects malformed ones.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Signature(pub [u8; 64]);
 
 impl Signature {
-    /// R and S.
+    /// Splits the signature into R and S.
     fn halves(&self) -> ([u8; 32], [u8; 32]) {
         let mut halves = [[0; 32]; 2];
         halves.as_flattened_mut().copy_from_slice(&self.0);
@@ -303,16 +315,17 @@ pub struct SecretKey {
 }
 
 impl SecretKey {
-    /// The key of RFC 8032 for `seed`. Should that key be of small order (chance about 2⁻²⁵⁰), the
-    /// seed is replaced by its hash until it is not, and [`SecretKey::seed`] gives the replacement.
+    /// Derives a key from `seed` as in RFC 8032. If the public key has small order (a chance of
+    /// about 2⁻²⁵⁰), the seed is replaced by its hash and the derivation is repeated.
+    /// [`SecretKey::seed`] then returns the replacement.
     #[must_use]
     pub fn from_seed(mut seed: [u8; 32]) -> SecretKey {
         loop {
             let mut key = SigningKey::from(seed);
             if let Ok(public) = PublicKey::from_bytes(key.verification_key().into()) {
                 let secret = SecretKey { key, public };
-                // `SigningKey` is `Copy`: this wipes the local copy, the one in `secret` goes in
-                // `drop`.
+                // `SigningKey` is `Copy`, so wipe the local copy here. `drop` wipes the copy in
+                // `secret`.
                 key.zeroize();
                 seed.zeroize();
                 return secret;
@@ -328,7 +341,7 @@ impl SecretKey {
         self.public
     }
 
-    /// Signs `message` as RFC 8032 says: no randomness, equal input gives equal signatures.
+    /// Signs `message` as in RFC 8032. Signing is deterministic.
     #[must_use]
     pub fn sign(&self, message: &[u8]) -> Signature {
         Signature(self.key.sign(message).to_bytes())
@@ -359,9 +372,11 @@ impl fmt::Debug for SecretKey {
     }
 }
 
-/// Whether **all** signatures are valid: what single checks say of each, with chance 2⁻¹²⁸ of being
-/// wrong. An empty batch is valid. Cost: a signature of 1,024 about 4 µs with AVX-512 IFMA, 8 µs
-/// with plain AVX-512, 16 µs with AVX2.
+/// Whether **all** signatures are valid. An empty batch is valid.
+///
+/// The result agrees with verifying each signature singly, except with probability 2⁻¹²⁸. In a
+/// batch of 1,024, each signature costs about 4 µs with AVX-512 IFMA, 8 µs with plain AVX-512 and
+/// 16 µs with AVX2.
 #[must_use]
 pub fn verify_batch(items: &[Item]) -> bool {
     match items {
@@ -371,9 +386,9 @@ pub fn verify_batch(items: &[Item]) -> bool {
     }
 }
 
-/// [`verify_batch`] that looks keys up in `cache` where that is faster than computing: 12 µs a
-/// signature without AVX-512. With it, only small batches use the cache: in others, eight keys take
-/// their roots at once.
+/// Verifies like [`verify_batch`], but takes decompressed keys from `cache` where that is faster.
+/// Without AVX-512, a signature then costs 12 µs. With AVX-512 only small batches use the cache,
+/// because larger ones decompress eight keys at once.
 #[must_use]
 pub fn verify_batch_cached(items: &[Item], cache: &KeyCache) -> bool {
     match items {
@@ -383,7 +398,7 @@ pub fn verify_batch_cached(items: &[Item], cache: &KeyCache) -> bool {
     }
 }
 
-/// Whether batches are checked eight points at a time on this processor.
+/// Whether this processor has AVX-512, with which batches are verified eight points at a time.
 #[must_use]
 pub fn has_lanes() -> bool {
     #[cfg(target_arch = "x86_64")]
@@ -392,33 +407,36 @@ pub fn has_lanes() -> bool {
     false
 }
 
-/// Size of the groups in which [`verify_each`] looks for the false signatures of a failed batch.
+/// The size of the groups in which [`verify_each`] searches a failed batch for its invalid
+/// signatures.
 const GROUP: usize = 32;
 
-/// Which signatures are valid, in order. One batch check if all are; else one more over groups of
-/// 32, and single checks within the groups that fail.
+/// Returns whether each signature is valid, in order.
 ///
-/// Two levels and not a full bisection: whoever sends only false signatures makes us pay about
-/// twice the single checks, where bisection would cost log₂ n times.
+/// If all are valid, this costs one batch check. Otherwise each group of 32 is checked as a batch,
+/// and the signatures of the failing groups are checked singly. With these two levels, an attacker
+/// who sends only invalid signatures makes us pay about twice the cost of single checks. With a
+/// full bisection, the factor would be log₂ n.
 #[must_use]
 pub fn verify_each(items: &[Item]) -> Vec<bool> {
-    each(items, verify_batch)
+    find_valid(items, verify_batch)
 }
 
-/// [`verify_each`] that looks keys up in `cache`, as [`verify_batch_cached`] does.
+/// Verifies like [`verify_each`], but uses `cache` as [`verify_batch_cached`] does.
 #[must_use]
 pub fn verify_each_cached(items: &[Item], cache: &KeyCache) -> Vec<bool> {
-    each(items, |items| verify_batch_cached(items, cache))
+    find_valid(items, |items| verify_batch_cached(items, cache))
 }
 
-/// `holds` of a single item is its single check.
-fn each(items: &[Item], holds: impl Fn(&[Item]) -> bool) -> Vec<bool> {
+/// Finds the valid signatures by checking the whole batch, then groups, then single items. `holds`
+/// verifies a batch of any size, including one.
+fn find_valid(items: &[Item], holds: impl Fn(&[Item]) -> bool) -> Vec<bool> {
     if holds(items) {
         return vec![true; items.len()];
     }
     let mut valid = Vec::with_capacity(items.len());
     for group in items.chunks(GROUP) {
-        // The only group is the whole batch, which has just failed.
+        // If this group is the whole batch, it has just failed, so do not check it again.
         if group.len() < items.len() && holds(group) {
             valid.extend(group.iter().map(|_| true));
         } else {

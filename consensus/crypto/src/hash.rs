@@ -13,8 +13,8 @@ use std::sync::LazyLock;
 #[derive(Clone, Copy, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub struct Digest(pub [u8; 32]);
 
-/// Makes a type of 32 bytes a fast key for maps: its halves are compared and hashed as numbers. The
-/// order is that of the bytes.
+/// Implements `Ord` and `Hash` for a 32-byte type, so that it is a fast map key. The two halves are
+/// compared and hashed as numbers, which gives the same order as comparing the bytes.
 macro_rules! map_key {
     ($name:ty) => {
         impl Ord for $name {
@@ -50,7 +50,7 @@ pub(crate) fn halves(bytes: &[u8; 32]) -> (u128, u128) {
 }
 
 impl Digest {
-    /// Thirty-two zero bytes: the predecessor of what has none.
+    /// Thirty-two zero bytes. The first record of a chain uses this as its predecessor's digest.
     pub const ZERO: Digest = Digest([0; 32]);
 
     /// The bytes.
@@ -92,8 +92,8 @@ impl fmt::Display for Digest {
 
 macro_rules! domains {
     ($($(#[$doc:meta])* $name:ident = $context:literal;)*) => {
-        /// What a hashed byte string is. The context strings are part of the protocol: changing one
-        /// changes the network.
+        /// The kind of data that is hashed. The context strings are part of the protocol, so
+        /// changing one makes a node incompatible with existing networks.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
         pub enum Domain { $($(#[$doc])* $name,)* }
 
@@ -111,19 +111,19 @@ macro_rules! domains {
 }
 
 domains! {
-    /// An owner's ed25519 key, to an account address.
+    /// An owner's ed25519 key. The hash is the account's address.
     Address = "smt 2026-11-20 account address";
-    /// A payment without its signature: its id, and what the payer signs.
+    /// A payment without its signature. The hash is the payment's id, which the payer signs.
     Payment = "smt 2026-11-20 payment";
     /// A signed payment as a leaf of a batch tree.
     BatchLeaf = "smt 2026-11-20 batch leaf";
     /// Two children of a batch tree.
     BatchNode = "smt 2026-11-20 batch node";
-    /// A batch header: what the gateway signs.
+    /// A batch header. The gateway signs the hash.
     BatchHeader = "smt 2026-11-20 batch header";
     /// A vote.
     Vote = "smt 2026-11-20 vote";
-    /// An applied acknowledgement.
+    /// A replica's record that it has applied payments.
     Applied = "smt 2026-11-20 applied";
     /// A report for an epoch.
     Report = "smt 2026-11-20 report";
@@ -137,11 +137,11 @@ domains! {
     ViewChange = "smt 2026-11-20 view change";
     /// A snapshot header.
     Header = "smt 2026-11-20 snapshot header";
-    /// A shard's state root over its parts.
+    /// The parts of a shard's state. The hash is the state root.
     State = "smt 2026-11-20 shard state";
-    /// The list of cursors and outboxes a header changed.
+    /// The list of the cursors and outboxes that changed in an epoch.
     Links = "smt 2026-11-20 link changes";
-    /// The chain over a shard's vector clocks.
+    /// A link of the hash chain over a shard's cuts, which serves as the shard's vector clock.
     Vector = "smt 2026-11-20 vector clock";
     /// A parcel of credits, with the state of its channel before it.
     OutboxChain = "smt 2026-11-20 outbox chain";
@@ -155,41 +155,40 @@ domains! {
     EpochTransactions = "smt 2026-11-20 epoch transactions";
     /// The history accumulator's root as part of the state.
     History = "smt 2026-11-20 history root";
-    /// The inputs of a replica's plan for a cut; not sent to others.
+    /// The inputs of a replica's plan for a cut. This hash is never sent to other nodes.
     CutPlan = "smt 2026-11-20 cut plan";
     /// A committee.
     Committee = "smt 2026-11-20 committee";
-    /// Possession of a replica's two keys.
+    /// A replica's two public keys. Both sign the hash, to prove possession of their secrets.
     Possession = "smt 2026-11-20 key possession";
     /// The bytes of a genesis file.
     GenesisFile = "smt 2026-11-20 genesis file";
     /// A secret derived from a development seed.
     DevelopmentSeed = "smt 2026-11-20 insecure development seed";
-    /// What a replica says of a triangle of shards.
+    /// A replica's summary of a triangle of shards.
     Summary = "smt 2026-11-20 triangle summary";
     /// An evidence record's id.
     Evidence = "smt 2026-11-20 evidence";
     /// A replica's proof in the handshake of a connection.
     Handshake = "smt 2026-11-20 handshake";
-    /// An operation without its signature: its id, and what the caller signs.
+    /// An operation without its signature. The hash is the operation's id, which the caller signs.
     Operation = "smt 2026-12-22 operation";
-    /// A credit, or an operation's outcome and events: the key of its leaf in its epoch's
-    /// transaction trie.
+    /// A credit, or an operation's outcome and events. The hash is the key of its leaf in its
+    /// epoch's transaction trie.
     Record = "smt 2026-12-30 history record";
-    /// A payer's key and an idempotency key. The first bytes are the nonce of the payment that they
-    /// name.
+    /// A payer's key and an idempotency key. The first bytes of the hash are the payment's nonce.
     IdempotencyKey = "smt 2026-12-30 idempotency key";
     /// An item of a log entry as a leaf of its tree.
     EntryItem = "smt 2026-12-22 log item";
-    /// A log entry's header: what the sequencer signs.
+    /// A log entry's header. The sequencer signs the hash.
     EntryHeader = "smt 2026-12-22 log entry";
     /// A vote for a log entry.
     LogVote = "smt 2026-12-22 log vote";
-    /// The key of a piece of an object's state in the object trie.
+    /// The key of a value in an object's state. The hash is its key in the object trie.
     ObjectKey = "smt 2026-12-22 object key";
     /// The value of a piece of an object's state.
     ObjectValue = "smt 2026-12-22 object value";
-    /// What a program takes for chance in one operation.
+    /// The seed of the randomness that a program sees during one operation.
     OperationSeed = "smt 2026-12-22 operation seed";
     /// The address of a shard's built-in object.
     BuiltInObject = "smt 2026-12-22 built-in object";
@@ -197,21 +196,22 @@ domains! {
     Object = "smt 2026-12-22 object";
     /// A program: the bytes of its module.
     Program = "smt 2026-12-22 program";
-    /// An object and the number of one of its messages: the id of that message. Also the id of a
-    /// message: the id of its reply.
+    /// An object and the number of one of its messages. The hash is the message's id. Hashing that
+    /// id again in this domain gives the id of the message's reply.
     ObjectPayment = "smt 2026-12-22 object payment";
-    /// An object and the ordinal at which a call from its queue has run: the id of that operation.
+    /// An object, and the ordinal at which a call from its queue has run. Such a call has no signed
+    /// operation, so this hash serves as its id.
     DueCall = "smt 2026-12-22 due call";
-    /// How far a node is whose keys wait for a seat.
+    /// The progress of a candidate, which is a node whose keys are waiting for a seat.
     Candidate = "smt 2026-12-22 seat candidate";
     /// A replica's signed addresses.
     AddressRecord = "smt 2026-11-20 address record";
-    /// A login without its signature: what a client signs to prove its key to an endpoint.
+    /// A login without its signature. A client signs the hash to prove its key to an endpoint.
     Login = "smt 2026-12-28 login";
 }
 
-/// Hashes `bytes` in `domain`. Cost: one BLAKE3 derive-key hash; the context key is derived each
-/// time from cache.
+/// Hashes `bytes` in `domain`. This costs one BLAKE3 hash, because the domain's context key is
+/// cached.
 #[must_use]
 pub fn hash(domain: Domain, bytes: &[u8]) -> Digest {
     let mut hasher = hasher(domain);
@@ -219,12 +219,12 @@ pub fn hash(domain: Domain, bytes: &[u8]) -> Digest {
     Digest(*hasher.finalize().as_bytes())
 }
 
-/// A hasher in `domain`, for input in pieces.
+/// Returns a hasher in `domain`, for input that comes in pieces.
 #[must_use]
 #[inline]
 pub fn hasher(domain: Domain) -> blake3::Hasher {
-    // Deriving a context key costs two compressions; a payment path hashes many small strings in
-    // few domains.
+    // Cache the context keys. Deriving one costs two compressions, and processing a payment hashes
+    // many short strings in a few domains.
     static KEYS: LazyLock<Vec<ContextKey>> = LazyLock::new(|| {
         Domain::ALL.iter().map(|domain| hash_derive_key_context(domain.context())).collect()
     });

@@ -37,17 +37,16 @@ pub use ed25519::{
 pub use hash::{Digest, Domain};
 pub use poseidon::{Field, poseidon, poseidon_many};
 
-/// BLAKE3 derive-key context: an ed25519 seed to the one that replaces it if the first gives a weak
-/// key.
+/// The BLAKE3 context that derives a replacement for an ed25519 seed whose key is weak.
 const CONTEXT_RESEED: &str = "smt 2026-11-20 ed25519 seed after a weak one";
-/// BLAKE3 derive-key context: a batch of signatures to the coefficients of its check.
+/// The BLAKE3 context that derives the coefficients of a batch check from the batch's signatures.
 const CONTEXT_BATCH_CHECK: &str = "smt 2026-11-20 ed25519 batch check";
-/// BLAKE3 derive-key context: a 32-byte seed to a BabyJubJub secret scalar.
+/// The BLAKE3 context that derives a BabyJubJub secret scalar from a 32-byte seed.
 const CONTEXT_JUB_SCALAR: &str = "smt 2026-11-20 babyjubjub secret scalar";
-/// BLAKE3 derive-key context: seed and message to a BabyJubJub signing nonce.
+/// The BLAKE3 context that derives a BabyJubJub signing nonce from the seed and the message.
 const CONTEXT_JUB_NONCE: &str = "smt 2026-11-20 babyjubjub nonce";
 
-/// The contexts beside [`Domain`]. None of them hashes a record of the protocol.
+/// All BLAKE3 contexts that are not in [`Domain`]. None of them hashes a record of the protocol.
 #[cfg(test)]
 const CONTEXTS: [&str; 4] =
     [CONTEXT_RESEED, CONTEXT_BATCH_CHECK, CONTEXT_JUB_SCALAR, CONTEXT_JUB_NONCE];

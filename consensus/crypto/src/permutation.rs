@@ -1,11 +1,15 @@
-//! Poseidon's permutation, with the matrices of its partial rounds in sparse form.
+//! The Poseidon permutation, optimised with sparse matrices in its partial rounds.
 //!
-//! A partial round raises one element to the fifth power, so whatever mixes the others alone may as
-//! well be done before it. Each round's matrix N is the product of a sparse one, (n₀₀, v; w, 1),
-//! and of (1, 0; 0, N̂), which goes into the matrix before; constants of all elements but the first
-//! go the other way, into the round after. What remains is 2t − 1 products a partial round instead
-//! of t²: for 12 inputs a quarter of the work. Source: Grassi et al., "Poseidon" (2021), appendix
-//! B.
+//! A partial round raises only the first element of the state to the fifth power. A step that mixes
+//! only the other elements can therefore be moved before that power. We use this in two ways:
+//!
+//! - Each round's matrix N is factored into a sparse matrix (n₀₀, v; w, 1) and the matrix (1, 0; 0,
+//!   N̂). These are block matrices, whose rows are separated by semicolons. The second factor
+//!   leaves the first element alone, so it is merged into the previous round's matrix.
+//! - The round constants of all elements but the first are moved into the next round.
+//!
+//! For t elements, a partial round then takes 2t − 1 products instead of t². For 12 inputs, that is
+//! a quarter of the work. Source: Grassi et al., "Poseidon" (2021), appendix B.
 #![expect(clippy::arithmetic_side_effects, reason = "field operations do not overflow")]
 #![expect(clippy::indexing_slicing, reason = "all sizes are the permutation's width, or one less")]
 
@@ -17,41 +21,42 @@ use std::iter::zip;
 
 type Matrix = Vec<Vec<Fr>>;
 
-/// Half of the full rounds come before the partial ones.
+/// The number of full rounds. Half of them come before the partial rounds, and half after.
 const FULL_ROUNDS: usize = 8;
 
-/// The partial rounds for 1 to 12 inputs.
+/// The number of partial rounds, for 1 to 12 inputs.
 const PARTIAL_ROUNDS: [usize; 12] = [56, 57, 56, 60, 60, 63, 64, 63, 60, 66, 60, 65];
 
-/// For each width from 2 to 13, this has a row of constants for each round, and then the rows of
-/// the matrix. Elements are big endian. `vectors_types.py` writes and checks the file. As Rust
+/// The parameters for each width from 2 to 13: one row of constants per round, followed by the rows
+/// of the matrix. Elements are big endian. `vectors_types.py` writes and checks the file. As Rust
 /// code, these numbers would triple the time to compile this crate.
 const PARAMETERS: &[u8] = include_bytes!("poseidon/parameters.bin");
 
 const ELEMENT_BYTES: usize = 32;
 
-/// The permutation of one width, ready for use.
+/// The permutation for one state width, with its precomputed constants and matrices.
 pub(super) struct Permutation {
     /// Constants of the full rounds before and after the partial ones.
     full: [Matrix; 2],
     partial: Vec<Partial>,
     matrix: Matrix,
-    /// Instead of `matrix`, in the last full round before the partial ones.
+    /// The matrix of the last full round before the partial rounds. It includes the factors that
+    /// were moved out of the partial rounds.
     bridge: Matrix,
 }
 
 /// A partial round.
 struct Partial {
     constant: Fr,
-    /// n₀₀ and v.
+    /// The first row of the sparse matrix: n₀₀, then v.
     row: Vec<Fr>,
-    /// w.
+    /// The first column of the sparse matrix below n₀₀, which is w.
     column: Vec<Fr>,
 }
 
 impl Permutation {
-    /// With circom's parameters, for 1 to 12 inputs; `None` for other numbers. Cost: up to some 10
-    /// ms.
+    /// Prepares the permutation with circom's parameters, which takes up to about 10 ms. Returns
+    /// `None` unless `inputs` is 1 to 12.
     pub(super) fn new(inputs: usize) -> Option<Permutation> {
         let (mut constants, matrix) = parameters(inputs)?;
         let mut after = constants.split_off(constants.len() - FULL_ROUNDS / 2);
@@ -67,9 +72,9 @@ impl Permutation {
                 row,
                 column: next[1..].iter().map(|row| row[0]).collect(),
             });
-            let moved = times(&inner, &constants[1..]);
+            let moved = matrix_times_vector(&inner, &constants[1..]);
             constants[1..].copy_from_slice(&moved);
-            next = before(&inner, &matrix);
+            next = merge_into_previous(&inner, &matrix);
         }
         partial.reverse();
 
@@ -83,7 +88,7 @@ impl Permutation {
         Some(Permutation { full: [constants, after], partial, matrix, bridge: next })
     }
 
-    /// The first element after all rounds, from (0, inputs).
+    /// Permutes the state (0, inputs…) and returns its first element.
     pub(super) fn hash(&self, inputs: &[Fr]) -> Fr {
         let mut state = Vec::with_capacity(inputs.len() + 1);
         state.push(Fr::ZERO);
@@ -128,16 +133,18 @@ fn full_round(mut state: Vec<Fr>, constants: &[Fr], matrix: &Matrix) -> Vec<Fr> 
     for (element, constant) in zip(&mut state, constants) {
         *element = fifth(*element + constant);
     }
-    times(matrix, &state)
+    matrix_times_vector(matrix, &state)
 }
 
 fn fifth(x: Fr) -> Fr {
     x * x.square().square()
 }
 
-/// Σ aᵢ·bᵢ, at most 16 products. They are added as they are and reduced once, which halves the
-/// work: in Montgomery form, with R = 2^256, an element is below p < 0.19·R, so sixteen products
-/// stay below 0.58·R², and what the reduction leaves below 0.77·R.
+/// Computes the dot product Σ aᵢ·bᵢ of at most 16 pairs.
+///
+/// The products are added unreduced and the sum is reduced once, which halves the work. Nothing
+/// overflows: in Montgomery form, with R = 2^256, an element is below p < 0.19·R. So sixteen
+/// products stay below 0.58·R², and the result of the reduction is below 0.77·R.
 #[expect(clippy::cast_possible_truncation, reason = "the lower and the upper half of 128 bits")]
 fn dot(a: &[Fr], b: &[Fr]) -> Fr {
     debug_assert!(a.len() <= 16);
@@ -158,7 +165,7 @@ fn dot(a: &[Fr], b: &[Fr]) -> Fr {
         add_at(&mut sum, 0, &product);
     }
     for i in 0..4 {
-        // Makes limb i zero.
+        // Montgomery reduction: add the multiple of p that makes limb i zero.
         let factor = u128::from(sum[i].wrapping_mul(FrConfig::INV));
         let mut multiple = [0u64; 5];
         let mut carry = 0;
@@ -177,7 +184,7 @@ fn dot(a: &[Fr], b: &[Fr]) -> Fr {
     Fr::new_unchecked(rest)
 }
 
-/// Adds `other` from limb `at` on; what is carried out of `to` is nothing by the caller's bounds.
+/// Adds `other` to `to`, starting at limb `at`. The caller ensures that the sum fits.
 #[expect(clippy::cast_possible_truncation, reason = "the lower and the upper half of 128 bits")]
 fn add_at(to: &mut [u64; 8], at: usize, other: &[u64]) {
     let mut carry = 0;
@@ -194,12 +201,13 @@ fn add(to: &mut [Fr], other: &[Fr]) {
     }
 }
 
-fn times(matrix: &Matrix, vector: &[Fr]) -> Vec<Fr> {
+fn matrix_times_vector(matrix: &Matrix, vector: &[Fr]) -> Vec<Fr> {
     matrix.iter().map(|row| dot(row, vector)).collect()
 }
 
-/// (1, 0; 0, `inner`) · `matrix`.
-fn before(inner: &Matrix, matrix: &Matrix) -> Matrix {
+/// Computes the block product (1, 0; 0, `inner`) · `matrix`, which merges a factor of one round
+/// into the matrix of the round before.
+fn merge_into_previous(inner: &Matrix, matrix: &Matrix) -> Matrix {
     let column = |at: usize| matrix[1..].iter().map(|row| row[at]).collect::<Vec<Fr>>();
     let columns: Matrix = (0..matrix.len()).map(column).collect();
     let mut product = vec![matrix[0].clone()];
@@ -207,8 +215,8 @@ fn before(inner: &Matrix, matrix: &Matrix) -> Matrix {
     product
 }
 
-/// x with x · `matrix` = `want`, by elimination. The matrices here can be inverted: the tests make
-/// all of them.
+/// Solves x · `matrix` = `want` for x by Gaussian elimination. `matrix` must be invertible, which
+/// the tests confirm by building the permutation of every width.
 fn solve_left(matrix: &Matrix, want: &[Fr]) -> Vec<Fr> {
     let size = want.len();
     // Equation j: the sum of x_i · matrix[i][j] is want[j].

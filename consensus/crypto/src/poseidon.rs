@@ -1,8 +1,11 @@
-//! Poseidon over the scalar field of BN254 with circom's parameters (x⁵, 8 full rounds), and its
-//! field elements.
+//! The Poseidon hash over the scalar field of BN254, and the elements of that field. It uses
+//! circom's parameters (x⁵, 8 full rounds).
 //!
-//! The constants are circomlib's. Tests compare each with light-poseidon's, and circomlibjs vectors
-//! pin the results.
+//! The constants are circomlib's. Tests compare each constant with the `light-poseidon` library,
+//! and the results with vectors from circomlibjs.
+//!
+//! We do not hash with that library because it is too slow. With it, an idle network of 27 replicas
+//! spends half its CPU time on hashing the shards' headers.
 
 use super::permutation::Permutation;
 use crate::Digest;
@@ -21,7 +24,7 @@ pub const MODULUS: [u8; 32] = [
     0x28, 0x33, 0xe8, 0x48, 0x79, 0xb9, 0x70, 0x91, 0x43, 0xe1, 0xf5, 0x93, 0xf0, 0x00, 0x00, 0x01,
 ];
 
-/// Inputs one Poseidon hash takes at most.
+/// The greatest number of inputs to one Poseidon hash.
 pub const MAX_INPUTS: usize = 12;
 
 /// An element of the scalar field of BN254: 32 bytes, big endian, below the modulus.
@@ -32,7 +35,7 @@ impl Field {
     /// Zero.
     pub const ZERO: Field = Field([0; 32]);
 
-    /// Takes 32 bytes, big endian.
+    /// Reads an element from 32 big-endian bytes.
     ///
     /// # Errors
     /// [`DecodeError::Malformed`] for a number that is not below the modulus.
@@ -50,13 +53,13 @@ impl Field {
         &self.0
     }
 
-    /// A small number.
+    /// Converts a 64-bit number to a field element.
     #[must_use]
     pub fn from_u64(value: u64) -> Field {
         Field::from_u128(u128::from(value))
     }
 
-    /// A number of 128 bits.
+    /// Converts a 128-bit number to a field element.
     #[must_use]
     pub fn from_u128(value: u128) -> Field {
         let mut bytes = [0; 32];
@@ -66,8 +69,8 @@ impl Field {
         Field(bytes)
     }
 
-    /// A digest as two numbers of 128 bits: bytes 0–15 and bytes 16–31, each big endian. One
-    /// element cannot hold it.
+    /// Splits a digest into two elements, because it does not fit one. They hold bytes 0–15 and
+    /// bytes 16–31, each read as big endian.
     #[must_use]
     pub fn from_digest_halves(digest: &Digest) -> (Field, Field) {
         let whole = &digest.0;
@@ -88,7 +91,7 @@ impl Field {
         Fr::from_bigint(BigInt::new(limbs)).unwrap_or_default()
     }
 
-    /// From arkworks' form.
+    /// Converts an element from arkworks' form.
     #[must_use]
     pub fn from_ark(value: &Fr) -> Field {
         let mut bytes = [0; 32];
@@ -174,17 +177,20 @@ pub fn poseidon<const N: usize>(inputs: &[Field; N]) -> Field {
     Field::from_ark(&permute(&elements))
 }
 
-/// [`poseidon`] of a number of elements that is known only at run time. `None` unless there are 1
-/// to 12.
+/// Computes [`poseidon`] for a number of elements that is known only at run time. Returns `None`
+/// unless there are 1 to 12.
 #[must_use]
 pub fn poseidon_slice(inputs: &[Field]) -> Option<Field> {
     let hash = || Field::from_ark(&permute(&inputs.iter().map(Field::to_ark).collect::<Vec<_>>()));
     (1..=MAX_INPUTS).contains(&inputs.len()).then(hash)
 }
 
-/// Poseidon of any number of elements: h₀ = the number, hᵢ₊₁ = Poseidon(hᵢ, the next up to 11
-/// elements), the last hᵢ is the result; of no elements it is Poseidon(0). The number stands first,
-/// so that no list continues another.
+/// Hashes any number of elements by chaining Poseidon.
+///
+/// The state starts as the number of elements, and each step hashes the state with the next 11
+/// elements, or as many as remain. The result is the last state, and Poseidon(0) for an empty list.
+/// Starting with the length ensures that the hash of one list cannot be extended into the hash of
+/// another.
 #[must_use]
 pub fn poseidon_many(inputs: &[Field]) -> Field {
     let mut state = Fr::from(u64::try_from(inputs.len()).unwrap_or(u64::MAX));
@@ -200,10 +206,11 @@ pub fn poseidon_many(inputs: &[Field]) -> Field {
     Field::from_ark(&state)
 }
 
-/// Elements of a list that go into one hash, beside the state.
+/// The number of list elements that `poseidon_many` hashes in one step, together with the state.
 const CHUNK: usize = 11;
 
-/// `elements`: 1 to 12; all callers in this crate keep to that.
+/// Computes Poseidon of `elements` in arkworks' form. Panics unless there are 1 to 12, which all
+/// callers in this crate ensure.
 pub(crate) fn permute(elements: &[Fr]) -> Fr {
     let index = elements.len().saturating_sub(1);
     let made = PERMUTATIONS

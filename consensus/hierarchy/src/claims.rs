@@ -1,19 +1,24 @@
 //! Collects the summaries that replicas have signed for one triangle and round, until enough of
 //! them agree.
+//!
+//! A *claim* is a summary signed by one replica. A summary is *settled* if at least two replicas
+//! have signed it and no other summary has as many claims.
 
 use crate::summary::{SignedSummary, Summary};
 use smt_consensus::planted::{Bug, planted};
 use smt_types::message::NodeId;
 use smt_types::{Bounded, Digest};
 
-/// Different summaries that one replica may sign for a triangle and round: it folds again if more
-/// parts arrive.
+/// The number of different summaries that one replica may sign for a triangle and round. A replica
+/// signs a second summary if newer data from the triangle's shards arrives after it has signed the
+/// first.
 pub const CLAIMS_MAX: usize = 2;
 
-/// Agreeing claims that are passed on at most.
+/// The largest number of agreeing claims that are passed on to another replica.
 const SETTLED_MAX: usize = 8;
 
-/// Replicas that have to agree, because one may lie.
+/// Returns the number of replicas that must agree on a summary. One is not enough, because it may
+/// be Byzantine.
 pub(crate) fn needed() -> usize {
     if planted(Bug::BelieveOneReplica) { 1 } else { 2 }
 }
@@ -22,12 +27,13 @@ pub(crate) fn needed() -> usize {
 #[derive(Clone, Debug, Default)]
 pub struct Claims {
     all: Vec<(Digest, SignedSummary)>,
-    /// Counted when a claim comes, because it is read far more often.
+    /// The digest of the settled summary, if any. It is recomputed when a claim arrives, because it
+    /// is read far more often than it changes.
     agreed: Option<Digest>,
 }
 
 impl Claims {
-    /// Whether this claim is new, and its signer is below [`CLAIMS_MAX`].
+    /// Returns whether this claim is new and its signer has made fewer than [`CLAIMS_MAX`] claims.
     #[must_use]
     pub fn accepts(&self, by: &NodeId, summary: &Summary) -> bool {
         let digest = summary.digest();
@@ -51,13 +57,16 @@ impl Claims {
         self.agreed.map(|_| Bounded::truncated(self.agreeing().cloned().collect()))
     }
 
-    /// The summary that they agree on.
+    /// Returns the settled summary, if there is one.
     pub(crate) fn summary(&self) -> Option<&Summary> {
         believed(self.agreeing())
     }
 
-    /// Whether the last claim contradicts them. Honest replicas speak until they lead, so some of
-    /// their claims may have been lost.
+    /// Returns whether the most recent claim contradicts the settled summary.
+    ///
+    /// Honest replicas keep publishing claims until their own summary is the settled one. So if the
+    /// last claim to arrive disagrees with what we consider settled, we may have missed other
+    /// claims that agree with it.
     pub(crate) fn is_disputed(&self) -> bool {
         self.all.last().is_some_and(|(digest, _)| Some(*digest) != self.agreed)
     }
@@ -70,6 +79,7 @@ impl Claims {
             .take(SETTLED_MAX)
     }
 
+    /// Counts the claims for each summary, and returns the digest of the settled summary, if any.
     fn count(&self) -> Option<Digest> {
         let mut counts: Vec<(usize, &Digest)> = Vec::new();
         for (digest, _) in &self.all {
@@ -88,13 +98,17 @@ impl Claims {
 /// claims contradict them.
 pub type Settled = Bounded<SignedSummary, SETTLED_MAX>;
 
-/// The summary they agree on. A lower `open` means that its signer has received more. One signer
-/// may lie, so the second lowest counts.
+/// Returns the summary that the claims agree on.
+///
+/// Agreeing claims may still differ in `open`, the number of shards or triangles for which the
+/// signer may lack the newest data. A lower value is better, but the lowest one could be the lie of
+/// a Byzantine signer. So the summary with the second lowest value is chosen.
 #[must_use]
 pub fn summary_of(settled: &Settled) -> Option<&Summary> {
     believed(settled.iter())
 }
 
+/// Returns the summary with the second lowest `open` among agreeing claims. See `summary_of`.
 fn believed<'a>(agreeing: impl Iterator<Item = &'a SignedSummary>) -> Option<&'a Summary> {
     let mut summaries: Vec<&Summary> = agreeing.map(|signed| &signed.summary).collect();
     summaries.sort_unstable_by_key(|summary| summary.open);

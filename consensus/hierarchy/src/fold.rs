@@ -1,10 +1,20 @@
-//! One replica's part in the hierarchy: what it has heard of each round, what it folds, says and
-//! asks.
+//! The state machine by which one replica takes part in the global cut.
+//!
+//! In each round the replica *folds* every triangle that contains it: it combines the summaries of
+//! the triangle's three *parts* (shards or smaller triangles) into one. It signs and publishes the
+//! result, and requests parts that are missing. If a part stays silent, an older summary of that
+//! part is used as a *stand-in*.
+//!
+//! A signed summary is a *claim*. A summary is *settled* if at least two replicas claim it and no
+//! other summary has as many claims. To save messages, a triangle's replicas publish in *waves* of
+//! growing size, and stop once the summary is settled.
+//!
+//! A variable named `word` holds the address of a shard or triangle.
 
 use crate::claims::{Claims, Settled, summary_of};
 use crate::message::{Message, Verified};
 use crate::summary::{SignedSummary, Summary, is_in};
-use crate::triad::{Standing, Triad};
+use crate::triangle::{Standing, TriangleHeaders};
 use foldhash::quality::FixedState;
 use smt_consensus::Network;
 use smt_types::clock::SierpinskiClock;
@@ -14,61 +24,68 @@ use std::collections::BTreeMap;
 use std::hash::BuildHasher;
 use std::sync::Arc;
 
-/// Rounds that are kept. A cut that takes longer is skipped.
+/// The number of rounds that are kept. A global cut that takes longer to complete is skipped.
 const ROUNDS_MAX: u64 = 8;
 
-/// Rounds after which nobody waits for a shard or triangle that has shown nothing.
+/// The number of rounds of silence after which replicas stop waiting for a shard or triangle.
 const AWAY_ROUNDS: u64 = 4;
 
-/// Requests about a part of one round for which an older or a disputed state stands in.
+/// The largest number of times per round that a part's summary is requested while an older or
+/// disputed summary can be used in its place.
 const ASKS_MAX: u8 = 3;
 
-/// Replicas that speak in the first wave. Each later wave has twice as many.
+/// The number of replicas that publish in the first wave. Each wave has twice as many as the one
+/// before.
 const SPEAKERS: u64 = 2;
 
-/// What drives a replica's part in the hierarchy.
+/// An input to the hierarchy's state machine.
 #[derive(Clone, Debug)]
 pub enum Input {
-    /// A message of another replica, or a certified header of the own shard.
+    /// A message from another replica, or a certified header of this replica's own shard.
     Message(NodeId, Verified),
     /// Time has passed.
     Tick,
 }
 
-/// What follows from a step.
+/// An action or event that a step produces for the node.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Effect {
     /// Send to one replica.
     Send(NodeId, Message),
     /// Gossip on the topic of this triangle.
     Publish(ShardAddress, Message),
-    /// A triangle that this replica is in, and its three parts; again if they have changed. The
-    /// root is the cut. In a network of one shard it has no parts.
+    /// Reports the summary of a triangle that contains this replica, with its three parts. It is
+    /// reported again if any of them changes. The root's summary is the global cut, and has no
+    /// parts in a network of one shard.
     Folded(Box<(Summary, Vec<Summary>)>),
-    /// A round has ended. Whether its money adds up to the genesis supply; if not, what there is.
+    /// Reports the audit of a round that has ended. The result is `Ok` if the round's money adds up
+    /// to the genesis supply, and otherwise holds the actual total.
     Checked(u64, Result<(), u128>),
 }
 
-/// Parameters; times in microseconds.
+/// The timing parameters of the hierarchy. All times are in microseconds.
 #[derive(Clone, Debug)]
 pub struct Params {
     /// Length of a round.
     pub round_us: u64,
-    /// How long after a round's end cuts wait for a silent shard: two epochs, at least a second.
+    /// How long after the end of a round the global cut waits for a silent shard. This is two
+    /// epochs, but at least a second.
     pub silence_us: u64,
-    /// How much longer they wait for a silent triangle, for each of its levels.
+    /// The additional wait for a silent triangle, for each level of its height.
     pub level_us: u64,
-    /// Time between two waves of speakers.
+    /// The time between two waves of publishing replicas.
     pub wave_us: u64,
-    /// Replicas that find a triangle unsettled speak within this time, and not all at once.
+    /// The longest random delay before a replica publishes an unsettled summary. The delay keeps
+    /// replicas from all publishing at once.
     pub spread_us: u64,
-    /// Time between two requests about one part, and before the first.
+    /// The time between two requests for the same part, which is also the delay before the first.
     pub ask_us: u64,
 }
 
 impl Params {
-    /// For a network with epochs of this length. Long epochs are for slow machines, on which early
-    /// repeats would only add work.
+    /// Returns the parameters for a network with epochs of this length. The waits grow with the
+    /// epoch, because long epochs are meant for slow machines, where early retries would only add
+    /// work.
     #[must_use]
     pub fn new(epoch_us: u64) -> Params {
         Params {
@@ -85,14 +102,15 @@ impl Params {
 /// What is known of one round.
 #[derive(Debug, Default)]
 struct Round {
-    /// Claims about the triangles beside and above this replica.
+    /// The claims about the triangles that contain this replica, and about their siblings.
     claims: BTreeMap<ShardAddress, Claims>,
     /// The triangles that this replica has folded, by their level. 0 is the root.
     folded: BTreeMap<u8, Folded>,
-    /// Missing parts: when to ask next, and how often that has been done.
+    /// For each missing part, the time of the next request and the number of requests so far.
     asked: BTreeMap<ShardAddress, (u64, u8)>,
-    /// When to look at it again. 0 after news of it.
-    look: u64,
+    /// The time at which this round must be processed again. It is reset to 0 when new data
+    /// arrives.
+    wake_us: u64,
 }
 
 #[derive(Debug)]
@@ -101,15 +119,16 @@ struct Folded {
     whole: Summary,
     /// When this replica's wave publishes.
     due: u64,
-    /// When this replica publishes it. None while it is settled.
+    /// The time at which this replica publishes the summary, or `None` while the summary is
+    /// settled.
     turn: Option<u64>,
 }
 
-/// One part of a triangle.
+/// What this replica knows about one of a triangle's three parts in a round.
 enum Part {
-    /// As it stands in the round.
+    /// The part's summary for this round.
     Known(Summary),
-    /// Nothing better may come: an older or a disputed state stands in.
+    /// An older or disputed summary, which is used because a better one may never arrive.
     StandIn(Summary),
     Missing,
 }
@@ -118,20 +137,20 @@ enum Part {
 pub struct Hierarchy {
     me: NodeId,
     network: Arc<Network>,
-    /// A committee that has the signer's key in this seat.
+    /// A committee in which this replica's seat has the key of `signer`.
     committee: Option<Arc<Committee>>,
     signer: Box<dyn Signer>,
     params: Params,
     lots: FixedState,
-    triad: Triad,
+    headers: TriangleHeaders,
     rounds: BTreeMap<u64, Round>,
     /// The newest settled summary of each triangle.
     newest: BTreeMap<ShardAddress, Settled>,
-    /// Triangles beside this replica's own at genesis.
+    /// The genesis summaries of the siblings of the triangles that contain this replica.
     genesis: BTreeMap<ShardAddress, Summary>,
     /// The first round that this replica takes part in.
     first: u64,
-    /// When to look again.
+    /// The time at which the next tick is due.
     wake: u64,
 }
 
@@ -145,7 +164,8 @@ impl std::fmt::Debug for Hierarchy {
 }
 
 impl Hierarchy {
-    /// A replica that begins now.
+    /// Creates the state machine of a replica that starts at `now`. It takes part from the next
+    /// round on.
     #[must_use]
     pub fn new(
         me: NodeId,
@@ -159,7 +179,7 @@ impl Hierarchy {
             .flatten()
             .filter_map(|triangle| Some((triangle, at_genesis(&network, triangle)?)));
         Hierarchy {
-            triad: Triad::new(&network, &me.shard),
+            headers: TriangleHeaders::new(&network, &me.shard),
             committee: network.committee(me.shard).cloned(),
             genesis: genesis.collect(),
             first: now.checked_div(params.round_us).unwrap_or(0).saturating_add(1),
@@ -174,7 +194,8 @@ impl Hierarchy {
         }
     }
 
-    /// The same for a member of a later committee than that of genesis.
+    /// Sets the committee for which this replica signs. This is needed if the replica belongs to a
+    /// later committee than the one in the genesis.
     #[must_use]
     pub fn in_committee(self, committee: Arc<Committee>) -> Hierarchy {
         Hierarchy { committee: Some(committee), ..self }
@@ -186,7 +207,7 @@ impl Hierarchy {
         self.wake
     }
 
-    /// One transition. Equal state and equal input give equal effects.
+    /// Processes one input. The same state and input always produce the same effects.
     pub fn step(&mut self, now: u64, input: Input, out: &mut Vec<Effect>) {
         if let Input::Message(from, message) = input {
             self.on_message(now, from, message.into_inner(), out);
@@ -204,12 +225,12 @@ impl Hierarchy {
         }
         let mut wake = self.end_of(current.saturating_add(1));
         for number in self.oldest(now)..=current {
-            if self.rounds.entry(number).or_default().look <= now {
+            if self.rounds.entry(number).or_default().wake_us <= now {
                 self.wake = u64::MAX;
-                self.attend(now, number, out);
-                self.rounds.entry(number).or_default().look = self.wake;
+                self.advance_round(now, number, out);
+                self.rounds.entry(number).or_default().wake_us = self.wake;
             }
-            wake = wake.min(self.rounds.get(&number).map_or(wake, |round| round.look));
+            wake = wake.min(self.rounds.get(&number).map_or(wake, |round| round.wake_us));
         }
         self.wake = wake;
     }
@@ -222,26 +243,25 @@ impl Hierarchy {
         self.round_at(now).saturating_sub(ROUNDS_MAX).max(self.first)
     }
 
-    /// The newest stamp of a round.
+    /// Returns the end of a round, which is the latest timestamp that belongs to it.
     fn end_of(&self, number: u64) -> u64 {
         number.saturating_mul(self.params.round_us)
     }
 
-    fn look_at(&mut self, time: u64) {
+    fn wake_at(&mut self, time: u64) {
         self.wake = self.wake.min(time);
     }
 
-    // ---
-    // messages -------------------------------------------------------------------------------------------------
+    // Handling of incoming messages.
 
     fn on_message(&mut self, now: u64, from: NodeId, message: Message, out: &mut Vec<Effect>) {
         match message {
             Message::Header(certified) => {
-                if self.triad.take(now, *certified) {
-                    self.rounds.values_mut().for_each(|round| round.look = 0);
+                if self.headers.insert(now, *certified) {
+                    self.rounds.values_mut().for_each(|round| round.wake_us = 0);
                 }
             }
-            Message::Summary(signed) => self.hear(now, *signed),
+            Message::Summary(signed) => self.on_claim(now, *signed),
             Message::Settled(settled) => {
                 let Some((triangle, round)) =
                     summary_of(&settled).map(|summary| (summary.triangle, summary.round))
@@ -249,17 +269,18 @@ impl Hierarchy {
                     return;
                 };
                 if round >= self.oldest(now) {
-                    settled.into_inner().into_iter().for_each(|signed| self.hear(now, signed));
+                    settled.into_inner().into_iter().for_each(|signed| self.on_claim(now, signed));
                 } else if self.is_beside(&triangle)
                     && self.newest(&triangle).is_none_or(|known| known.round < round)
                 {
                     self.newest.insert(triangle, settled);
-                    self.rounds.values_mut().for_each(|round| round.look = 0);
+                    self.rounds.values_mut().for_each(|round| round.wake_us = 0);
                 }
             }
             Message::Ask(word, number) if word.level() == self.me.shard.level() => {
                 let end = self.end_of(number);
-                let shown = self.triad.stands(&word, end).into_iter().flat_map(Standing::headers);
+                let shown =
+                    self.headers.standing_at(&word, end).into_iter().flat_map(Standing::headers);
                 out.extend(
                     shown.map(|header| {
                         Effect::Send(from, Message::Header(Box::new(header.clone())))
@@ -275,7 +296,8 @@ impl Hierarchy {
         }
     }
 
-    /// Whether a triangle is part of one that this replica is in.
+    /// Returns whether `triangle` is one of the three parts of a triangle that contains this
+    /// replica.
     fn is_beside(&self, triangle: &ShardAddress) -> bool {
         triangle.level() < self.me.shard.level()
             && triangle.parent().is_some_and(|parent| is_in(&self.me.shard, &parent))
@@ -286,12 +308,13 @@ impl Hierarchy {
         summary_of(self.newest.get(triangle)?)
     }
 
-    /// A replica's word on a triangle.
-    fn hear(&mut self, now: u64, signed: SignedSummary) {
+    /// Records a replica's claim about a triangle, if this replica tracks that triangle and round.
+    fn on_claim(&mut self, now: u64, signed: SignedSummary) {
         let Summary { triangle, round: number, .. } = signed.summary;
         let is_kept = number >= self.oldest(now) && number <= self.round_at(now).saturating_add(1);
         if is_kept && self.is_beside(&triangle) {
-            // Nobody could answer a lie in the last moment.
+            // The oldest round is about to close, so honest replicas would have no time to outvote
+            // a false claim. Ignore claims that contradict its settled summary.
             let is_closing = number == self.oldest(now) && number > self.first;
             let round = self.rounds.entry(number).or_default();
             let claims = round.claims.entry(triangle).or_default();
@@ -300,7 +323,7 @@ impl Hierarchy {
             {
                 return;
             }
-            round.look = 0;
+            round.wake_us = 0;
             if claims.take(signed)
                 && let Some(settled) = claims.settled()
                 && self.newest(&triangle).is_none_or(|known| known.round <= number)
@@ -310,16 +333,16 @@ impl Hierarchy {
         }
     }
 
-    // --- a
-    // round --------------------------------------------------------------------------------------------------
+    // Processing of a round.
 
-    /// Folds as far up as the parts are known.
-    fn attend(&mut self, now: u64, number: u64, out: &mut Vec<Effect>) {
+    /// Folds the triangles of round `number` from the bottom up, as far as their parts are known.
+    /// Publishes the results and requests missing parts.
+    fn advance_round(&mut self, now: u64, number: u64, out: &mut Vec<Effect>) {
         let mut triangle = self.me.shard;
         if triangle.level() == 0 {
             // A network of one shard: its header is the root.
             if let Part::Known(whole) | Part::StandIn(whole) = self.part(now, number, &triangle) {
-                self.fold(now, number, whole, Vec::new(), out);
+                self.record_fold(now, number, whole, Vec::new(), out);
             }
         }
         while let Some(parent) = triangle.parent() {
@@ -328,8 +351,8 @@ impl Hierarchy {
                 let part = self.part(now, number, &word);
                 match part {
                     Part::Known(_) => {}
-                    Part::StandIn(_) => self.ask(now, number, &word, ASKS_MAX, out),
-                    Part::Missing => self.ask(now, number, &word, u8::MAX, out),
+                    Part::StandIn(_) => self.request_part(now, number, &word, ASKS_MAX, out),
+                    Part::Missing => self.request_part(now, number, &word, u8::MAX, out),
                 }
                 if let Part::Known(part) | Part::StandIn(part) = part {
                     parts.push(part);
@@ -340,14 +363,15 @@ impl Hierarchy {
             if known.is_none_or(|known| known.parts != parts) {
                 let Ok(parts) = <[Summary; 3]>::try_from(parts) else { return };
                 let Some(whole) = Summary::fold(number, &parts) else { return };
-                self.fold(now, number, whole, parts.into(), out);
+                self.record_fold(now, number, whole, parts.into(), out);
             }
-            self.say(now, number, &parent, out);
+            self.publish_if_unsettled(now, number, &parent, out);
             triangle = parent;
         }
     }
 
-    /// How a shard or triangle stands in a round.
+    /// Returns what is known about the shard or triangle `word` in round `number`. A silent part is
+    /// missing until the wait for it ends, and then its last known summary stands in.
     fn part(&mut self, now: u64, number: u64, word: &ShardAddress) -> Part {
         let end = self.end_of(number);
         let height = self.me.shard.level().saturating_sub(word.level());
@@ -358,16 +382,18 @@ impl Hierarchy {
             return own.map_or(Part::Missing, |own| Part::Known(own.whole.clone()));
         }
         let (stand_in, shown) = if is_shard {
-            let Some(standing) = self.triad.stands(word, end) else {
-                // Later headers have displaced that of this round. A dishonest shard can do that at
-                // will, so the cut must not wait for it.
+            let Some(standing) = self.headers.standing_at(word, end) else {
+                // The shard's header for this round has been evicted from memory by later headers.
+                // A dishonest shard can cause that at will, so the global cut must not wait for the
+                // header. Reuse the shard's summary from an earlier fold of this round. If there is
+                // none, take the oldest header that is kept.
                 let folds = round.into_iter().flat_map(|round| round.folded.values());
                 let before = folds
                     .flat_map(|fold| fold.parts.iter().chain([&fold.whole]))
                     .find(|part| part.triangle == *word);
                 return before
                     .cloned()
-                    .or_else(|| self.triad.oldest(word, number))
+                    .or_else(|| self.headers.oldest(word, number))
                     .map_or(Part::Missing, Part::Known);
             };
             let summary = standing.summary(number);
@@ -386,7 +412,8 @@ impl Hierarchy {
             let newest = self.newest(word);
             let shown = newest.map_or(0, |summary| summary.round);
             if shown > number {
-                // It is not silent: others know how it stands in this round.
+                // The triangle has settled a later round, so it is not silent. Other replicas know
+                // its summary for this round, so request that summary instead of using a stand-in.
                 return Part::Missing;
             }
             (newest.or_else(|| self.genesis.get(word)).cloned(), shown)
@@ -398,14 +425,15 @@ impl Hierarchy {
             .saturating_add(self.params.level_us.saturating_mul(height.into()));
         let until = end.saturating_add(patience);
         if !is_away && now < until {
-            self.look_at(until);
+            self.wake_at(until);
             return Part::Missing;
         }
         stand_in.map_or(Part::Missing, Part::StandIn)
     }
 
-    /// Notes a triangle as it stands by now.
-    fn fold(
+    /// Records a newly folded summary, reports it, and schedules its publication. Does nothing if
+    /// the summary and its parts are unchanged.
+    fn record_fold(
         &mut self,
         now: u64,
         number: u64,
@@ -421,7 +449,8 @@ impl Hierarchy {
         out.push(Effect::Folded(Box::new((whole.clone(), parts.clone()))));
         let level = whole.triangle.level();
         let (due, turn) = match known.filter(|known| known.whole.is_same_state(&whole)) {
-            // Fewer parts are open. That is nothing new to say.
+            // Only `open`, the number of parts that may have newer headers, has changed. That is no
+            // reason to publish again.
             Some(known) => (known.due, known.turn),
             None => {
                 let wave = self.wave(&whole.triangle, number);
@@ -436,22 +465,25 @@ impl Hierarchy {
         self.rounds.entry(number).or_default().folded.insert(level, folded);
     }
 
-    /// The wave in which this replica speaks for a triangle: 0 for the first.
+    /// Returns the wave in which this replica publishes a triangle's summary. The first wave is 0.
     fn wave(&self, triangle: &ShardAddress, number: u64) -> u64 {
         let before = self.rank(triangle, number).unwrap_or(0);
         u64::from((before / SPEAKERS).saturating_add(1).ilog2())
     }
 
-    /// How many replicas of a triangle speak before this one. The shards take turns from a drawn
-    /// one on, each with a drawn replica.
+    /// Returns how many of a triangle's replicas come before this one in the order of publishing.
+    ///
+    /// The shards take turns, beginning with a pseudo-random one. Within each shard, the replicas
+    /// also take turns from a pseudo-random start.
     fn rank(&self, triangle: &ShardAddress, number: u64) -> Option<u64> {
         let NodeId { shard, replica } = self.me;
         let turn = |of: &ShardAddress, place: u64, count: u64| {
             let lot = self.lots.hash_one((number, triangle.level(), of.level(), of.index()));
             lot.checked_rem(count)?.checked_add(place)?.checked_rem(count)
         };
-        // With the word read backwards, consecutive shards are in different parts: a dead part
-        // silences only a third of a wave.
+        // The shard's place in the order is its address with the trits reversed. So neighbours in
+        // the order lie in different parts of the triangle, and if one part is down, each wave
+        // loses only a third of its replicas.
         let mut trits = (triangle.level()..shard.level()).rev().filter_map(|at| shard.trit(at));
         let place =
             trits.try_fold(0u64, |place, trit| place.checked_mul(3)?.checked_add(trit.into()))?;
@@ -462,8 +494,15 @@ impl Hierarchy {
             .checked_add(turn(triangle, place, shards)?)
     }
 
-    /// Publishes a triangle's summary, unless other replicas have settled it.
-    fn say(&mut self, now: u64, number: u64, triangle: &ShardAddress, out: &mut Vec<Effect>) {
+    /// Signs and publishes a triangle's summary when it is this replica's turn, unless other
+    /// replicas have already settled it.
+    fn publish_if_unsettled(
+        &mut self,
+        now: u64,
+        number: u64,
+        triangle: &ShardAddress,
+        out: &mut Vec<Effect>,
+    ) {
         let Some(above) = triangle.parent() else { return };
         let Some(committee) = &self.committee else { return };
         let spread = self.spread(number);
@@ -475,23 +514,32 @@ impl Hierarchy {
         } else if claims.accepts(&self.me, &folded.whole) {
             let turn = *folded.turn.get_or_insert(folded.due.max(now.saturating_add(spread)));
             if now < turn {
-                return self.look_at(turn);
+                return self.wake_at(turn);
             }
             let signed =
                 SignedSummary::new(folded.whole.clone(), self.me, committee, self.signer.as_ref());
             out.push(Effect::Publish(above, Message::Summary(Box::new(signed.clone()))));
-            self.hear(now, signed);
+            self.on_claim(now, signed);
         }
     }
 
-    /// How long this replica waits so that not all who find a triangle unsettled speak at once.
+    /// Returns this replica's pseudo-random delay in a round, which keeps replicas from all
+    /// publishing an unsettled summary at once.
     fn spread(&self, number: u64) -> u64 {
         let lot = self.lots.hash_one((number, self.me.shard.index(), self.me.replica.0));
         lot.checked_rem(self.params.spread_us).unwrap_or(0)
     }
 
-    /// Asks a partner or a mate for a missing part, in turn.
-    fn ask(&mut self, now: u64, number: u64, word: &ShardAddress, most: u8, out: &mut Vec<Effect>) {
+    /// Requests the summary of a missing part from a connected replica, once the request is due.
+    /// Each attempt picks a replica at random, and there are at most `most` attempts.
+    fn request_part(
+        &mut self,
+        now: u64,
+        number: u64,
+        word: &ShardAddress,
+        most: u8,
+        out: &mut Vec<Effect>,
+    ) {
         let first = self.end_of(number).saturating_add(self.params.ask_us);
         let (due, times) =
             self.rounds.entry(number).or_default().asked.get(word).copied().unwrap_or((first, 0));
@@ -499,11 +547,11 @@ impl Hierarchy {
             return;
         }
         if now < due {
-            return self.look_at(due);
+            return self.wake_at(due);
         }
         let next = now.saturating_add(self.params.ask_us);
         self.rounds.entry(number).or_default().asked.insert(*word, (next, times.saturating_add(1)));
-        self.look_at(next);
+        self.wake_at(next);
         let lot = self.lots.hash_one((
             number,
             word.level(),
@@ -515,7 +563,8 @@ impl Hierarchy {
         out.extend(self.partner(word, lot).map(|to| Effect::Send(to, Message::Ask(*word, number))));
     }
 
-    /// Someone who may know how `word` stands: a partner in the triangle above it.
+    /// Picks a connected replica that may know the summary of `word`. The candidates are the
+    /// replicas in the parent triangle of `word`, and the pseudo-random number `lot` selects one.
     fn partner(&self, word: &ShardAddress, lot: u64) -> Option<NodeId> {
         let above = word.parent()?;
         let mut all = self.network.partners(self.me);
@@ -525,7 +574,7 @@ impl Hierarchy {
     }
 }
 
-/// A triangle as genesis has it.
+/// Returns the summary of a triangle at genesis.
 fn at_genesis(network: &Network, triangle: ShardAddress) -> Option<Summary> {
     let headers = network.genesis_headers_in(triangle);
     Some(Summary {

@@ -10,18 +10,21 @@ use smt_types::message::NodeId;
 use std::collections::BTreeSet;
 use std::ops::Deref;
 
-/// What replicas tell each other about the hierarchy, by gossip and in answers.
+/// A message about the hierarchy, which replicas exchange by gossip or directly.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Message {
-    /// A shard's header. Gossiped on the topic of its triad.
+    /// A shard's header. It is gossiped on the topic of the shard's triangle.
     Header(Box<CertifiedHeader>),
     /// A replica's summary of a triangle that it is in. Gossiped on the topic of the triangle
     /// above.
     Summary(Box<SignedSummary>),
-    /// Requests a shard's or triangle's state in a round. The response has the shard's header and
-    /// the next one, or the triangle's settled claims: of that round, or else the newest.
+    /// Requests the state of a shard or triangle in a round.
+    ///
+    /// For a shard, the response has the shard's header in that round and the header after it. For
+    /// a triangle, the response has the signed summaries on which replicas agree for that round. If
+    /// the responder has none, it sends those of the newest round for which it has some.
     Ask(ShardAddress, u64),
-    /// Agreeing claims of at least two replicas about a triangle.
+    /// Agreeing summaries of a triangle, signed by at least two replicas.
     Settled(Settled),
 }
 
@@ -43,10 +46,10 @@ impl Deref for Verified {
     }
 }
 
-/// Checks a message against the committees that `gate` knows.
+/// Verifies a message against the committees that `gate` knows.
 ///
 /// # Errors
-/// [`Refused`].
+/// [`Refused`] if the message is malformed or is not validly signed.
 pub fn verify(gate: &Gate, message: Message) -> Result<Verified, Refused> {
     match &message {
         Message::Header(certified) => gate.certified(certified)?,
@@ -69,7 +72,8 @@ fn verify_summary(gate: &Gate, signed: &SignedSummary) -> Result<(), Refused> {
     let known = gate.roster().of(signed.by.shard).ok_or(Refused::Foreign("summary"))?;
     let named = known.committees().rev().find(|committee| committee.digest() == signed.committee);
     let committee = named.ok_or(Refused::Unknown("summary"))?;
-    // A summary is one replica's word. It counts as long as that key has its seat.
+    // A summary has only one signature, not a quorum. So it is accepted only while the signer's key
+    // is still in the shard's newest committee.
     if committee.keys(signed.by.replica) != known.newest().keys(signed.by.replica) {
         return Err(Refused::Closed("summary"));
     }

@@ -1,4 +1,8 @@
-//! The state of a triangle of shards in one round, and how three of them make one.
+//! The summary of a triangle of shards in one round, and how three summaries combine into their
+//! parent's.
+//!
+//! The *parts* of a triangle are the shards or smaller triangles in it. A part is *open* if it may
+//! have a newer header for the round than the header that the summary was made from.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::clock::{LevelEntry, SierpinskiClock};
@@ -10,35 +14,39 @@ use smt_types::{
     Checker, Committee, DenseTime, Digest, Epoch, ShardAddress, Signature, Signer, SnapshotHeader,
 };
 
-/// A triangle in one round. A shard is the smallest triangle. 134 bytes and 80 a level.
+/// The state of a triangle in one round. A single shard counts as the smallest triangle. The
+/// encoding takes 134 bytes plus 80 per level.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Summary {
     /// The triangle.
     pub triangle: ShardAddress,
     /// The round.
     pub round: u64,
-    /// Root over its shards' headers, as in the global root.
+    /// The root over the headers of the triangle's shards, computed as in the global root.
     pub root: Field,
-    /// Sum of its shards' balances.
+    /// The sum of all balances in the triangle's shards.
     pub supply: u128,
-    /// Sent between its shards and not received yet.
+    /// The money that has been sent between the triangle's shards and not received yet.
     pub in_flight: u128,
-    /// Received between its shards, where the cut has only an older header of the sender. Zero if
-    /// nothing is open.
+    /// The money that the summary shows as received but not as sent. This happens if the summary
+    /// combines a receiver's header with an outdated header of the sender. It is zero if no part is
+    /// open.
     pub early: u128,
-    /// Exchanged with the siblings of this triangle (last) and of every one above it.
+    /// The money exchanged with shards outside this triangle. There is one element for each level,
+    /// which covers the two siblings of the enclosing triangle at that level. The last element
+    /// covers this triangle's own siblings.
     pub outside: SierpinskiClock,
-    /// The smallest epoch of a shard in it.
+    /// The lowest epoch among the triangle's shards.
     pub epoch: Epoch,
-    /// The newest stamp in it.
+    /// The latest timestamp among the triangle's headers.
     pub dense: DenseTime,
-    /// How many of its parts may have newer headers of that round: silent shards, shards whose time
-    /// is ahead, triangles nobody answered for.
+    /// The number of parts that may have newer headers in this round. These are silent shards,
+    /// shards whose clock is ahead, and triangles for which no replica answered.
     pub open: u32,
 }
 
 impl Summary {
-    /// A shard that stands in `round` with `header`.
+    /// Returns the summary of a single shard whose header in `round` is `header`.
     #[must_use]
     pub fn of(round: u64, header: &SnapshotHeader) -> Summary {
         Summary {
@@ -55,10 +63,14 @@ impl Summary {
         }
     }
 
-    /// The triangle that three siblings make. Parts of earlier rounds stand in for what is not
-    /// known. `None` if they are not the three parts of one triangle, in order, up to that round.
-    /// Sums never make it fail: false ones show in [`Summary::total`]. Cost: one hash of three
-    /// elements.
+    /// Combines the summaries of three siblings into their parent's summary. A sibling's summary
+    /// from an earlier round is accepted in place of a current one, and counts as open.
+    ///
+    /// Returns `None` unless `parts` are the three children of one triangle, in order, well formed
+    /// and from no later round than `round`. Wrong sums never cause a failure, but show up in
+    /// [`Summary::total`].
+    ///
+    /// Cost: one hash of three elements.
     #[must_use]
     pub fn fold(round: u64, parts: &[Summary; 3]) -> Option<Summary> {
         let [first, second, third] = parts;
@@ -88,7 +100,8 @@ impl Summary {
             all.in_flight = all.in_flight.saturating_add(part.in_flight);
             all.early = all.early.saturating_add(part.early);
             all.open = all.open.saturating_add(part.open.max(u32::from(part.round < round)));
-            // Without the last level: that is between the three, and ends here.
+            // `zip` drops each part's last level. That level records the exchanges among the three
+            // siblings, which are internal to the parent and are netted below.
             for (sum, entry) in
                 all.outside.levels.iter_mut().flatten().zip(part.outside.levels.iter().flatten())
             {
@@ -112,49 +125,50 @@ impl Summary {
         Some(all)
     }
 
-    /// Whether it has an entry for each level above it.
+    /// Returns whether `outside` has one entry for each level above the triangle.
     #[must_use]
     pub fn is_well_formed(&self) -> bool {
         self.outside.levels.len() == usize::from(self.triangle.level())
     }
 
+    /// Returns the money that this triangle has sent to `sibling` and received from it.
     fn exchanged(&self, sibling: &Summary) -> Option<LevelEntry> {
         let (level, side) = SierpinskiClock::position(&self.triangle, &sibling.triangle)?;
         self.outside.levels.get(level)?.get(side).copied()
     }
 
-    /// All money of the network, if this is its root: the genesis supply, whichever headers it is
-    /// made of.
+    /// Returns the money in the triangle, including money in flight. For the root this must equal
+    /// the genesis supply, whichever headers the summary is made of.
     #[must_use]
     pub fn total(&self) -> u128 {
         self.supply.saturating_add(self.in_flight).saturating_sub(self.early)
     }
 
-    /// What names it. Without what is held for open: replicas may have seen a shard's next header,
-    /// or not.
+    /// Returns the digest that identifies the summary. It ignores `open`, which depends on whether
+    /// a replica has already seen a shard's next header.
     #[must_use]
     pub fn digest(&self) -> Digest {
         hash::hash_of(Domain::Summary, &Summary { open: 0, ..self.clone() })
     }
 
-    /// Equal but for what is held for open.
+    /// Returns whether the two summaries are equal apart from `open`.
     #[must_use]
     pub fn is_same_state(&self, other: &Summary) -> bool {
         Summary { open: other.open, ..self.clone() } == *other
     }
 }
 
-/// A summary that one replica of the triangle has signed. It is no vote: who signs two different
-/// ones has only heard more in between.
+/// A summary that one replica of the triangle has signed. It is not a vote, so signing two
+/// different summaries is no equivocation: the replica may have received more parts in between.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct SignedSummary {
-    /// What it says.
+    /// The summary that is signed.
     pub summary: Summary,
-    /// The replica.
+    /// The replica that signed.
     pub by: NodeId,
-    /// Its committee.
+    /// The digest of the signer's committee.
     pub committee: Digest,
-    /// Over all of the above.
+    /// The signature over the other three fields.
     pub signature: Signature,
 }
 
@@ -172,7 +186,8 @@ impl SignedSummary {
         SignedSummary { summary, by, committee, signature }
     }
 
-    /// Whether a member of `committee` says this of a triangle that it is in.
+    /// Returns whether the summary is well formed and signed by a member of `committee` whose shard
+    /// is in the summarized triangle.
     #[must_use]
     pub fn verify(&self, committee: &Committee, checker: &dyn Checker) -> bool {
         let Self { summary, by, committee: named, signature } = self;
@@ -196,8 +211,8 @@ mod tests {
     use super::*;
     use smt_types::crypto::poseidon;
 
-    /// Shards of a triad in a network of two levels: (sent, received) with the first and the second
-    /// sibling, and outside.
+    /// Shards of a triangle in a network of two levels: (sent, received) with the first and the
+    /// second sibling, and outside.
     fn shard(index: u32, [first, second, outside]: [(u128, u128); 3]) -> Summary {
         let entry = |(sent, received)| LevelEntry { sent, received, epoch: 1 };
         let levels = vec![[entry(outside), entry((0, 0))], [entry(first), entry(second)]];
@@ -215,7 +230,7 @@ mod tests {
         }
     }
 
-    fn triad() -> [Summary; 3] {
+    fn triangle() -> [Summary; 3] {
         // 0 → 1: 10 sent, 7 received. 2 → 0: 5 and 5. 1 → outside: 4.
         [
             shard(3, [(10, 0), (0, 5), (0, 2)]),
@@ -226,9 +241,9 @@ mod tests {
 
     #[test]
     fn sums_between_siblings_end_where_they_meet() {
-        let parts = triad();
+        let parts = triangle();
         let whole = Summary::fold(5, &parts).expect("they fit");
-        assert_eq!(whole.triangle, ShardAddress::new(1, 1).expect("a triad"));
+        assert_eq!(whole.triangle, ShardAddress::new(1, 1).expect("a triangle"));
         assert_eq!((whole.supply, whole.in_flight, whole.open), (300, 3, 0));
         assert_eq!((whole.epoch, whole.dense.time_us), (Epoch(6), 5));
         assert_eq!(
@@ -243,7 +258,7 @@ mod tests {
 
     #[test]
     fn what_is_received_before_it_is_sent_is_early() {
-        let mut parts = triad();
+        let mut parts = triangle();
         parts[1].outside.levels[1][0].received = 11;
         let whole = Summary::fold(5, &parts).expect("sums never matter");
         assert_eq!((whole.in_flight, whole.early, whole.total()), (0, 1, 299));
@@ -251,7 +266,7 @@ mod tests {
 
     #[test]
     fn only_three_siblings_up_to_the_round_are_folded() {
-        let [a, b, c] = triad();
+        let [a, b, c] = triangle();
         for (round, parts) in [
             (5, [b.clone(), a.clone(), c.clone()]),
             (5, [a.clone(), a.clone(), c.clone()]),
@@ -267,7 +282,7 @@ mod tests {
 
     #[test]
     fn sums_that_go_over_make_a_false_total() {
-        let mut parts = triad();
+        let mut parts = triangle();
         assert_eq!(Summary::fold(5, &parts).expect("they fit").total(), 303);
         parts[0].supply = u128::MAX;
         assert_eq!(Summary::fold(5, &parts).expect("sums never matter").total(), u128::MAX);

@@ -15,20 +15,25 @@ pub(crate) fn leaf_of(account: &Account) -> Leaf<[u8; ACCOUNT_BYTES]> {
     Leaf { value, sum: account.balance.0 }
 }
 
-/// The accounts of a cut. Up to half of a hash table is empty, so the table has only positions, and
-/// the accounts lie side by side.
+/// The accounts at a cut.
+///
+/// The accounts are stored in a dense vector of rows, and the hash table holds only their
+/// positions. This saves memory, because up to half of a hash table's buckets are empty.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Accounts {
     rows: Vec<(Address, Account)>,
     positions: HashTable<u32>,
-    /// Seeded for each process, so that nobody can choose addresses that collide.
+    /// The hasher has a random seed in each process, so that an attacker cannot choose addresses
+    /// that collide.
     hasher: RandomState,
 }
 
 #[allow(clippy::indexing_slicing, reason = "the table has exactly the positions of the rows")]
 impl Accounts {
+    /// Indexes the given rows.
+    ///
     /// # Errors
-    /// An address that comes twice.
+    /// Returns an address that occurs twice.
     pub(crate) fn new(rows: Vec<(Address, Account)>) -> Result<Accounts, Address> {
         let (positions, hasher) = (HashTable::with_capacity(rows.len()), RandomState::default());
         let mut accounts = Accounts { rows, positions, hasher };
@@ -45,7 +50,7 @@ impl Accounts {
         self.rows.len()
     }
 
-    /// All of them, in an order that differs between replicas.
+    /// Returns all accounts, in an order that differs between replicas.
     pub(crate) fn unordered(&self) -> &[(Address, Account)] {
         &self.rows
     }
@@ -57,8 +62,8 @@ impl Accounts {
         found.map(|at| &self.rows[*at as usize].1)
     }
 
-    /// Loads accounts into the processor's cache: first all positions, then all rows. In such short
-    /// loops it waits for many at once.
+    /// Loads accounts into the CPU cache, first all positions and then all rows. Two short loops
+    /// let the CPU overlap many cache misses.
     pub(crate) fn prefetch<'a>(&self, addresses: impl IntoIterator<Item = &'a Address>) {
         let likely =
             |address| self.positions.find(self.hasher.hash_one(address), |_| true).copied();
@@ -68,7 +73,7 @@ impl Accounts {
         }
     }
 
-    /// Sets an account, and returns what it was.
+    /// Sets an account and returns its previous value.
     pub(crate) fn insert(&mut self, address: Address, account: Account) -> Option<Account> {
         let Some(position) = self.find_or_add(&address, self.len()) else {
             self.rows.push((address, account));
@@ -77,7 +82,7 @@ impl Accounts {
         Some(std::mem::replace(&mut self.rows[position].1, account))
     }
 
-    /// Removes an account. The last one takes its position.
+    /// Removes an account, and moves the last row into its position.
     pub(crate) fn remove(&mut self, address: &Address) -> Option<Account> {
         let Accounts { rows, positions, hasher } = self;
         let entry =
@@ -91,7 +96,8 @@ impl Accounts {
         Some(account)
     }
 
-    /// The position of an address. If it has none yet, it gets `new`.
+    /// Returns the position of `address`. If the address is unknown, assigns it the position `new`
+    /// and returns `None`.
     fn find_or_add(&mut self, address: &Address, new: usize) -> Option<usize> {
         let Accounts { rows, positions, hasher } = self;
         let key = |at: &u32| &rows[*at as usize].0;

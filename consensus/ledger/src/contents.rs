@@ -1,5 +1,5 @@
-//! A shard's accounts and objects as plain lists. In this form they leave a stopped network, and
-//! enter the one that continues it.
+//! A shard's accounts and objects as plain lists. A restart uses this form to carry them from a
+//! stopped network to its successor.
 
 use crate::account::Account;
 use crate::error::LedgerError;
@@ -20,8 +20,8 @@ pub struct Contents {
 }
 
 impl ShardLedger {
-    /// A copy of all accounts and objects. Call it only before any entry of the log has run beyond
-    /// the newest cut.
+    /// Returns a copy of all accounts and objects. Call it only while no log entry beyond the
+    /// newest cut has run.
     #[must_use]
     pub fn contents(&self) -> Contents {
         let mut accounts = self.accounts.unordered().to_vec();
@@ -32,9 +32,10 @@ impl ShardLedger {
         }
     }
 
-    /// A ledger at epoch 0 with these contents, whose log begins after `position`. The caller
-    /// compares [`ShardLedger::start_state`] with what it expects. Cost: some microseconds for each
-    /// account and row, and compiling all programs.
+    /// Builds a ledger at epoch 0 with these contents, whose log begins after `position`. The
+    /// caller must compare [`ShardLedger::start_state`] with the state that it expects.
+    ///
+    /// Cost: a few microseconds for each account and row, plus compiling all programs.
     ///
     /// # Errors
     /// [`LedgerError`] if the contents are out of order, or belong to another shard.
@@ -52,7 +53,7 @@ impl ShardLedger {
         ShardLedger::at_start(shard, genesis, accounts, rows.into_iter().collect(), position)
     }
 
-    /// What a genesis has to say about a shard that starts with this ledger.
+    /// Returns the start state that a genesis must record for a shard that starts with this ledger.
     #[must_use]
     pub fn start_state(&self) -> StartState {
         let parts = self.parts();

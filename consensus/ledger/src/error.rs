@@ -1,4 +1,4 @@
-//! Why a ledger cannot be built.
+//! The errors of building a ledger.
 
 use smt_types::genesis::GenesisError;
 use smt_types::{Canonical, DecodeError, ShardAddress};
@@ -18,33 +18,33 @@ pub enum LedgerError {
         /// The shard whose committee belongs there.
         want: ShardAddress,
     },
-    /// Accounts that do not fit one trie: foreign, repeated, or more than 2^64 − 1 base units
-    /// together.
+    /// The accounts cannot form one trie, because one belongs to another shard or occurs twice, or
+    /// because they hold more than 2^64 − 1 base units together.
     #[error("accounts of shard {shard} do not fit its trie")]
     Accounts {
         /// The shard.
         shard: ShardAddress,
-        /// What the trie says.
+        /// The trie's error.
         #[source]
         source: smt_trie::UpdateError,
     },
     /// The store holds no cut at all.
     #[error("the store holds no ledger")]
     Empty,
-    /// The store is another shard's.
+    /// The store belongs to another shard.
     #[error("the store holds the ledger of shard {got}, not of {want}")]
     Shard {
-        /// Whose it is.
+        /// The shard that the store belongs to.
         got: ShardAddress,
-        /// Whose was asked for.
+        /// The shard that was requested.
         want: ShardAddress,
     },
     /// A record of the store is damaged.
     #[error("damaged {kind} record in the ledger's store")]
     Record {
-        /// What the record should be.
+        /// The kind of record that was expected.
         kind: &'static str,
-        /// Why it is not; `None` for a key of the wrong form.
+        /// The decoding error, or `None` if the record's key is malformed.
         #[source]
         source: Option<DecodeError>,
     },

@@ -1,9 +1,9 @@
-//! A cut that is being executed.
+//! The execution of a decided cut, in slices.
 //!
-//! Most of the work is hashing: accounts and objects into their tries, transactions into the
-//! epoch's. It is done in slices, so that payments never wait for a whole cut. Slices do not show
-//! in a root. Until all are entered, everything in the ledger but these tries is as the cut before
-//! left it.
+//! Most of the work is *entering* the cut's changes, which means hashing accounts, objects and the
+//! epoch's transactions into their tries. This work is split into *slices*, so that payments never
+//! wait for a whole cut. The slicing does not affect any root. Until the last slice has been
+//! entered, only these tries change, and the rest of the ledger stays at the previous cut.
 
 use crate::account::leaf_of;
 use crate::history::Transactions;
@@ -16,27 +16,27 @@ use smt_types::{Amount, Epoch, Rules};
 use std::iter::StepBy;
 use std::ops::Range;
 
-/// What a cut changes, and how much of that is in the tries.
+/// The changes of a cut, and the progress of entering them into the tries.
 #[derive(Clone, Debug)]
 pub(crate) struct Execution {
     pub(crate) epoch: Epoch,
     pub(crate) plan: Plan,
-    /// What becomes of objects.
+    /// The cut's changes to objects.
     pub(crate) objects: Settlement,
-    /// The rules after it, if they change.
+    /// The rules after the cut, if it changes them.
     pub(crate) rules: Option<Rules>,
     /// The credits that the history records.
     credits: Vec<Credit>,
-    /// Those of the slices entered.
+    /// The transactions of the slices that have been entered so far.
     pub(crate) transactions: Transactions,
-    /// Accounts, transactions and pieces of objects' states of a slice.
+    /// The largest number of accounts, of transactions and of object rows in one slice.
     slice: usize,
-    /// Where the slices to come begin.
+    /// The start indices of the remaining slices.
     starts: StepBy<Range<usize>>,
 }
 
 impl Execution {
-    /// `supply`: that of the cut before.
+    /// Prepares the execution of a cut. `supply` is the shard's supply at the previous cut.
     pub(crate) fn new(
         epoch: Epoch,
         plan: Plan,
@@ -48,8 +48,9 @@ impl Execution {
         let records = objects.operations.len().saturating_add(credits.len());
         let transactions = Transactions::none(epoch, plan.entries.len().saturating_add(records));
         let all = plan.accounts.len().max(plan.entries.len()).max(records).max(1);
-        // Payees may be entered before those who pay them. The sum on the way still fits if the
-        // supplies of both cuts together do. If not, there is one slice.
+        // A payee's new balance may be entered in an earlier slice than its payer's, so the sum of
+        // balances in the trie can rise temporarily. It never exceeds the old supply plus the new
+        // supply. If even that bound would overflow, enter everything in one slice.
         let slice =
             if supply.checked_add(plan.supply).is_some() { slice.max(1) } else { usize::MAX };
         Execution {
@@ -64,10 +65,13 @@ impl Execution {
         }
     }
 
-    /// Enters the next slice, its accounts into `trie` and its values into `objects`. Returns
-    /// whether the cut is to be finished now: after several slices that is a step of its own.
+    /// Enters the next slice: its accounts into `trie`, and its object rows into `objects`.
+    ///
+    /// Returns whether the caller should finish the cut now. A cut of one slice is finished at
+    /// once, while a longer one is finished in an extra step after its last slice.
     pub(crate) fn enter(&mut self, trie: &mut Trie, objects: &mut Objects) -> bool {
-        // Objects' rows differ in size, so they may need slices beyond the others' last one.
+        // Object rows differ in size, so they may need further slices after the accounts and
+        // transactions are done.
         let beyond = (!self.objects.is_entered()).then_some(usize::MAX);
         let Some(start) = self.starts.next().or(beyond) else { return true };
         let accounts = self.plan.accounts.iter().skip(start).take(self.slice);

@@ -9,14 +9,14 @@ use smt_types::hierarchy::Tree;
 use smt_types::proof::StateParts;
 use smt_types::{Address, Amount, Committee, Digest, Genesis, ShardAddress, SnapshotHeader};
 
-/// Where a network starts, as proofs and handshakes refer to it.
+/// The initial state of a network, which proofs and handshakes refer to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GenesisState {
     /// The unsigned headers of epoch 0, in shard order.
     pub headers: Vec<SnapshotHeader>,
-    /// The tree over their Poseidon digests.
+    /// The tree over the headers' Poseidon digests.
     pub tree: Tree,
-    /// Its root.
+    /// The root of `tree`.
     pub global_root: Field,
     /// Sum of all balances.
     pub supply: Amount,
@@ -26,22 +26,25 @@ pub struct GenesisState {
 }
 
 impl GenesisState {
-    /// Builds all of it, with 0 as hash of the verifying key: the form for networks whose shape has
-    /// no circuit.
+    /// Builds the genesis state. Its genesis hash is computed with 0 as the hash of the verifying
+    /// key, which is correct for a network whose shape no proof circuit supports.
     ///
-    /// `committees`: one per shard in shard order, as [`Genesis::check`] returns them.
-    /// Cost: one hash a trie node, and about 1 ms of Poseidon a shard.
+    /// `committees` has one committee per shard in shard order, as [`Genesis::check`] returns them.
+    ///
+    /// Cost: one hash per trie node, and about 1 ms of Poseidon per shard.
     ///
     /// # Errors
-    /// [`LedgerError`] for a genesis of wrong shape and for committees that are not its shards'.
+    /// [`LedgerError`] if the genesis is malformed, or if the committees do not match its shards.
     pub fn build(genesis: &Genesis, committees: &[Committee]) -> Result<GenesisState, LedgerError> {
         genesis.check_shape()?;
         let mut headers = Vec::with_capacity(committees.len());
-        // Shards begin with the same state but for their accounts. A ledger for each would have to
-        // search for its built-in objects' addresses.
+        // All shards start with the same state apart from their accounts, so one empty ledger
+        // serves as the template. Building a ledger per shard would repeat the search for the
+        // addresses of the built-in objects.
         let empty =
             ShardLedger::with_balances(ShardAddress::ROOT, genesis, std::iter::empty())?.0.parts();
-        // Accounts ascend by address, and so by shard: one pass cuts them.
+        // The accounts are sorted by address and therefore by shard, so one pass splits them among
+        // the shards.
         let mut accounts = genesis.accounts.iter().copied().peekable();
         for (index, shard) in ShardAddress::all(genesis.level).enumerate() {
             let committee = committees.get(index).filter(|committee| committee.shard() == shard);
@@ -65,7 +68,8 @@ impl GenesisState {
             headers.push(SnapshotHeader { rules: genesis.rules, ..header });
         }
         let level = genesis.level;
-        // One leaf a shard by the loop above (and by `check_shape` no deeper than trees go).
+        // This error cannot occur: the loop above makes one leaf per shard, and `check_shape` has
+        // limited the depth to what a tree supports.
         let wrong = || LedgerError::Committee { index: committees.len(), want: ShardAddress::ROOT };
         let leaves: Vec<Field> = headers.iter().map(SnapshotHeader::poseidon).collect();
         let tree = Tree::new(level, &leaves).ok_or_else(wrong)?;
@@ -77,7 +81,8 @@ impl GenesisState {
         Ok(state)
     }
 
-    /// The genesis hash of a network proven under the verifying key of this hash.
+    /// Returns the genesis hash of a network whose proofs use the verifying key with the hash
+    /// `vk_hash`.
     #[must_use]
     pub fn hash_with(&self, genesis: &Genesis, vk_hash: &Field) -> Field {
         genesis.hash(&self.global_root, self.supply, vk_hash)

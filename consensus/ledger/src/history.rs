@@ -1,16 +1,21 @@
-//! The history of a shard: which payments were kept, in which epoch, for ever.
+//! The history of a shard, which is a permanent commitment to the transactions of each epoch.
 //!
-//! The *transaction trie* of an epoch maps H(TransactionKey, slot) to what became of the slot:
-//! `0 ‖ payment id`, or `1` where it was passed without a payment. It also has a leaf for each
-//! [`Record`](smt_types::proof::Record): operations with their outcomes and events, credits from
-//! other shards, the payments of objects, their replies to keys, and the fees. Sums are 0, the root
-//! depth is 0.
+//! Each epoch has a *transaction trie*, whose root depth and sums are all 0. It has two kinds of
+//! leaves:
 //!
-//! One entry per epoch, H(EpochTransactions, epoch u64 ‖ root hash ‖ count u32), is appended to the
-//! shard's [`History`], the accumulator of `smt-trie`; epochs without transactions append one too,
-//! so its size is the epoch. The state commits to H(History, size u64 ‖ hash). Its nodes are stored
-//! as they are completed, some two an epoch, so that each payment stays provable ([`SlotProof`]) as
-//! long as its batch is kept.
+//! - For each slot that the cut has decided, the key H(TransactionKey, slot) maps to the slot's
+//!   outcome. The outcome is `0 ‖ payment id`, or `1` if the slot is void.
+//! - Each [`Record`](smt_types::proof::Record) has a leaf. Records describe operations with their
+//!   outcomes and events, credits from other shards, the payments of objects, their replies to
+//!   keys, and the fees.
+//!
+//! The shard's [`History`] is an append-only Merkle accumulator from `smt-trie`. Each epoch appends
+//! one entry to it: H(EpochTransactions, epoch u64 ‖ root hash ‖ count u32). Epochs without
+//! transactions append one too, so the history's size equals the epoch. The shard's state commits
+//! to H(History, size u64 ‖ hash).
+//!
+//! The accumulator's nodes are stored as they are completed, about two per epoch. So each payment
+//! stays provable ([`SlotProof`]) as long as its batch is kept.
 
 mod body;
 
@@ -25,15 +30,16 @@ pub use smt_types::proof::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotP
 use smt_types::proof::{RECORD_LEAF, StateParts, slot_key};
 use smt_types::{Bounded, Canonical, Digest, Domain, Epoch, Slot, hash};
 
-/// Number of transactions from which building their trie is worth partitions and threads.
+/// The trie of an epoch with at least this many transactions is built with partitions and threads.
+/// For smaller epochs, that is not worth the overhead.
 const LARGE_EPOCH: usize = 4096;
 
-/// What became of a slot.
+/// The outcome of a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Entry {
     /// The slot.
     pub slot: Slot,
-    /// What took it.
+    /// The payment that was applied in the slot, or the mark that the slot is void.
     pub fate: Fate,
 }
 
@@ -42,7 +48,7 @@ pub struct Entry {
 pub struct TransactionsRoot {
     /// The root hash of the epoch's transaction trie.
     pub hash: Digest,
-    /// The number of its slots and records.
+    /// The number of slots and records in the trie.
     pub count: u32,
 }
 
@@ -54,7 +60,7 @@ impl TransactionsRoot {
     }
 }
 
-/// The transactions of one epoch, and what the history has of them.
+/// The transactions of one epoch, as the trie that the history commits to.
 #[derive(Clone, Debug)]
 pub struct Transactions {
     epoch: Epoch,
@@ -63,7 +69,8 @@ pub struct Transactions {
 }
 
 impl Transactions {
-    /// `None` if a slot comes twice, and past 2^32 − 1 entries.
+    /// Builds the trie of `entries`. Returns `None` if a slot occurs twice, or if there are more
+    /// than 2^32 − 1 entries.
     #[must_use]
     pub fn new(epoch: Epoch, entries: &[Entry]) -> Option<Transactions> {
         let mut transactions = Transactions::none(epoch, entries.len());
@@ -71,14 +78,15 @@ impl Transactions {
         Some(transactions)
     }
 
-    /// An epoch without transactions yet; about `expected` will be added.
+    /// Creates an empty trie for an epoch that will have about `expected` transactions.
     pub(crate) fn none(epoch: Epoch, expected: usize) -> Transactions {
         let settings =
             if expected < LARGE_EPOCH { Settings::small(0) } else { Settings::default() };
         Transactions { epoch, count: 0, trie: Trie::with_settings(settings) }
     }
 
-    /// Adds transactions at other slots. `None` as for [`Transactions::new`].
+    /// Adds the entries of further slots. Returns `None` in the same cases as
+    /// [`Transactions::new`].
     pub(crate) fn add<'a>(&mut self, entries: impl IntoIterator<Item = &'a Entry>) -> Option<()> {
         let leaf = |entry: &Entry| {
             (slot_key(&entry.slot), Some(Leaf { value: entry.fate.to_bytes(), sum: 0 }))
@@ -87,18 +95,19 @@ impl Transactions {
         self.add_leaves(&leaves, leaves.len())
     }
 
-    /// Their epoch.
+    /// Returns the epoch of the transactions.
     #[must_use]
     pub fn epoch(&self) -> Epoch {
         self.epoch
     }
 
-    /// Adds the records with these keys. `None` past 2^32 − 1 entries.
+    /// Adds the records with these keys. Returns `None` if the count would exceed 2^32 − 1.
     pub(crate) fn add_records(&mut self, keys: impl IntoIterator<Item = Key>) -> Option<()> {
         let leaf = |key| (key, Some(Leaf { value: RECORD_LEAF.to_vec(), sum: 0 }));
         let mut leaves: Vec<_> = keys.into_iter().map(leaf).collect();
-        // A faulty shard can send one credit twice. Both are counted, so that it does not matter
-        // whether they fall into one slice.
+        // A faulty shard can send the same credit twice, which gives two equal keys. We see the
+        // duplicate here only if both copies are in the same slice of the cut's execution. The
+        // count must not depend on the slicing, so count before removing duplicates.
         let count = leaves.len();
         leaves.sort_unstable_by_key(|(key, _)| *key);
         leaves.dedup_by_key(|(key, _)| *key);
@@ -111,23 +120,23 @@ impl Transactions {
         Some(())
     }
 
-    /// The root of their trie, and their number.
+    /// Returns the trie's root hash and the number of transactions.
     #[must_use]
     pub fn root(&self) -> TransactionsRoot {
         TransactionsRoot { hash: Digest(self.trie.root().hash), count: self.count }
     }
 
-    /// The entry of the history.
+    /// Returns the entry that this epoch appends to the history.
     #[must_use]
     pub fn entry(&self) -> Digest {
         self.root().entry(self.epoch)
     }
 
-    /// What became of `slot` in this epoch, provable against `nodes`, the history at a later cut or
-    /// this one's.
+    /// Proves the outcome of `slot` in this epoch. `nodes` is the history at this cut or a later
+    /// one, and the proof verifies against that history.
     ///
     /// # Errors
-    /// [`HistoryError`] if nodes are missing, as those of cuts that this replica has not seen.
+    /// [`HistoryError`] if nodes are missing, such as those of cuts that this replica has not seen.
     pub fn prove<N: HistoryNodes>(
         &self,
         slot: &Slot,
@@ -136,7 +145,7 @@ impl Transactions {
         self.prove_leaf(&slot_key(slot), nodes)
     }
 
-    /// The same for the leaf with any key.
+    /// Proves the leaf with `key` in this epoch's trie against the history `nodes`.
     ///
     /// # Errors
     /// As for [`Transactions::prove`].
@@ -156,8 +165,7 @@ impl Transactions {
         })
     }
 
-    /// The part of such a proof that leads from the root of the transactions to the leaf with
-    /// `key`.
+    /// Returns the proof from the root of the transaction trie to the leaf with `key`.
     #[must_use]
     pub fn path(&self, key: &Key) -> Bounded<u8, PROOF_BYTES_MAX> {
         Bounded::truncated(self.trie.prove(key).encode())
@@ -178,8 +186,9 @@ impl<'a> StoredHistory<'a> {
         StoredHistory { reader, epoch }
     }
 
-    /// The size and the peaks of the history, which are enough to append to it. Returns `None`
-    /// unless this store has executed or fetched the cut.
+    /// Returns the size and the peaks (the roots of the largest complete subtrees) of the history,
+    /// which are enough to append to it. Returns `None` unless this replica has executed or fetched
+    /// the cut.
     #[must_use]
     pub fn frontier(&self) -> Option<History> {
         let size = self.size();
@@ -201,7 +210,7 @@ impl HistoryNodes for StoredHistory<'_> {
     }
 }
 
-/// A complete subtree, as it is stored.
+/// Returns the write that stores the hash of a complete subtree of the history.
 #[must_use]
 pub fn node_write(height: u8, index: u64, hash: &smt_trie::Hash) -> Write {
     Write { column: Column::HistoryNode, key: node_key(height, index), value: Some(hash.to_vec()) }
@@ -211,8 +220,8 @@ fn node_key(height: u8, index: u64) -> Vec<u8> {
     [&[height][..], &index.to_be_bytes()].concat()
 }
 
-/// The row with the parts of the state after a cut. A store knows the cut's `transactions` only if
-/// it has executed the cut.
+/// Returns the write that stores the parts of the state after a cut. `transactions` is known only
+/// if this replica has executed the cut.
 pub(crate) fn parts_write(
     epoch: Epoch,
     parts: StateParts,
@@ -221,8 +230,8 @@ pub(crate) fn parts_write(
     stored::put(Column::Parts, stored::epoch_key(epoch), &(parts, transactions))
 }
 
-/// The parts of the state after a cut, and the root of its transactions if this store has executed
-/// it. They are pruned with the cut's votes.
+/// Reads the parts of the state after a cut, with the root of the cut's transactions if this
+/// replica has executed it. The row is pruned together with the cut's votes.
 #[must_use]
 pub fn stored_parts(
     reader: &dyn Reader,
@@ -238,7 +247,7 @@ pub(crate) fn extend(history: &mut History, transactions: &Transactions, writes:
     history.append_with(&transactions.entry().0, write).expect("no shard lives for 2^48 epochs");
 }
 
-/// What the state holds of a history.
+/// Returns the digest by which the shard's state commits to a history.
 #[must_use]
 pub fn commitment(history: &History) -> Digest {
     hash::hash_of(Domain::History, &history.root())

@@ -1,4 +1,10 @@
-//! [`ShardLedger`]: one shard's state in memory. It implements the protocol's [`Ledger`] port.
+//! [`ShardLedger`] holds one shard's state in memory, and implements the protocol's [`Ledger`]
+//! port.
+//!
+//! The state has two layers. The *cut state* is what the newest snapshot header commits to. The
+//! *live state* adds the payments and operations that this replica has applied since. Executing a
+//! cut takes two phases: `begin_cut` computes a *plan* of all changes, and `continue_cut` hashes
+//! them into the tries, one slice per call.
 
 use crate::account::{Account, Accounts, StateParts, leaf_of};
 use crate::error::LedgerError;
@@ -37,23 +43,24 @@ use std::collections::BTreeMap;
 use std::mem::take;
 use std::sync::Arc;
 
-/// A shard's accounts, outboxes, cursors and history at the newest cut, and the live balances above
-/// it.
+/// A shard's accounts, outboxes, cursors and history at the newest cut, and the live balances on
+/// top of them.
 ///
-/// Everything is in memory; [`Ledger::continue_cut`] hands out the durable changes,
+/// Everything is in memory. [`Ledger::continue_cut`] returns the changes to persist, and
 /// `ShardLedger::open` reads them back.
 #[derive(Clone, Debug)]
 pub struct ShardLedger {
     pub(crate) shard: ShardAddress,
     routes: Routes,
     pub(crate) limits: Limits,
-    /// Collects the fees; `None` without prices.
+    /// The account that collects the fees, or `None` on a network without prices.
     pub(crate) fee_account: Option<Address>,
     pub(crate) epoch: Epoch,
-    /// The accounts twice: committed to, and for quick look-ups.
+    /// The trie that commits to the accounts. `accounts` holds a second copy for fast look-ups.
     pub(crate) trie: Trie,
     pub(crate) accounts: Accounts,
-    /// The trie's root at the newest cut. While the next one is executed, the trie is ahead.
+    /// The account trie's root at the newest cut. It is kept separately, because the trie changes
+    /// while the next cut executes.
     root: Root,
     /// The next cut, while it is executed.
     execution: Option<Execution>,
@@ -63,19 +70,20 @@ pub struct ShardLedger {
     pub(crate) history: History,
     pub(crate) levels: SierpinskiClock,
     live: Live,
-    /// The plan of the last check, for the decision that mostly follows.
+    /// The plan from the last `check_cut`. It is cached because the checked value is usually
+    /// decided next.
     planned: RefCell<Option<Planned>>,
-    /// What the store holds of the accounts.
+    /// Tracks which accounts the store holds.
     pub(crate) saved: Saved,
     past: Past,
     pub(crate) objects: Objects,
-    /// A cut that is kept readable.
+    /// A cut that is kept readable while its snapshot is served.
     pub(crate) held: Option<Held>,
 }
 
 impl ShardLedger {
-    /// The genesis state of `shard` and its snapshot at epoch 0. [`ShardLedger::writes`] gives its
-    /// durable form.
+    /// Builds the genesis state of `shard` and its snapshot at epoch 0. [`ShardLedger::writes`]
+    /// returns the writes that persist it.
     ///
     /// If the genesis continues a network, this ledger is empty. Its real state comes from
     /// [`ShardLedger::from_contents`].
@@ -127,8 +135,8 @@ impl ShardLedger {
         ShardLedger::from_parts(shard, accounts, parts, None)
     }
 
-    /// Builds the tries over what a cut is made of. `saved` is what the store holds of these
-    /// accounts, if they were read from it.
+    /// Builds a ledger, including its tries, from the contents of a cut. If the accounts were read
+    /// from the store, `saved` describes how the store holds them.
     pub(crate) fn from_parts(
         shard: ShardAddress,
         accounts: Vec<(Address, Account)>,
@@ -178,8 +186,8 @@ impl ShardLedger {
         self.shard
     }
 
-    /// What S is made of at the newest cut. Cost: the hashes of [`History::root`]; the other roots
-    /// are kept.
+    /// Returns the components of the state root at the newest cut. Cost: the hashes of
+    /// [`History::root`], since the other roots are cached.
     #[must_use]
     pub fn parts(&self) -> StateParts {
         let (objects, log) = self.objects.parts();
@@ -194,7 +202,7 @@ impl ShardLedger {
         }
     }
 
-    /// S at the newest cut.
+    /// Returns the state root at the newest cut.
     #[must_use]
     pub fn state_root(&self) -> Digest {
         self.parts().digest()
@@ -212,7 +220,8 @@ impl ShardLedger {
         self.accounts.len()
     }
 
-    /// The per-level sums at the newest cut.
+    /// Returns the sums of the money exchanged with other shards, by level of the hierarchy, at the
+    /// newest cut.
     #[must_use]
     pub fn levels(&self) -> &SierpinskiClock {
         &self.levels
@@ -224,18 +233,20 @@ impl ShardLedger {
         self.accounts.get(address).copied()
     }
 
-    /// The adjacent shards with which credits were ever exchanged, ascending, with the channels
-    /// both ways at the newest cut.
+    /// Returns the adjacent shards with which this shard has ever exchanged credits, in ascending
+    /// order. Each comes with its channels in both directions at the newest cut.
     pub fn links(&self) -> impl Iterator<Item = (ShardAddress, Link)> + '_ {
         self.links.iter().map(|(peer, link)| (*peer, *link))
     }
 
-    /// Payments applied here that no cut holds yet, in (payer, seq) order.
+    /// Returns the payments that this replica has applied and that are in no cut yet, in (payer,
+    /// seq) order.
     pub fn ahead(&self) -> impl Iterator<Item = (Slot, PaymentId)> + '_ {
         self.live.ahead()
     }
 
-    /// Of these, the payments whose payees have been credited, in the same order.
+    /// Returns the applied payments that are in no cut yet and whose payees have been credited, in
+    /// (payer, seq) order.
     pub fn credited(&self) -> impl Iterator<Item = (Slot, PaymentId)> + '_ {
         self.live.credited()
     }
@@ -246,8 +257,8 @@ impl ShardLedger {
         self.execution.is_some()
     }
 
-    /// The account, or its absence, at the newest cut, provable against that cut's header. `None`
-    /// while the next one is executed.
+    /// Proves an account or its absence against the header of the newest cut. Returns `None` while
+    /// the next cut is executing.
     #[must_use]
     pub fn account_proof(&self, address: &Address) -> Option<AccountProof> {
         (!self.is_executing())
@@ -263,21 +274,22 @@ impl ShardLedger {
     /// Checks quotas, deposits and the objects' balances: see [`LiveObjects::audit`].
     ///
     /// # Errors
-    /// What is wrong with them.
+    /// Returns a description of the inconsistency.
     pub fn audit_objects(&self) -> Result<(), String> {
         let account = |address: &Address| self.cut_account(address).unwrap_or_default().balance;
         self.live_objects().audit(account)
     }
 
-    /// All objects as they were some time before an entry of the log, to run it again. `None` if
-    /// that is not remembered: it is for some minutes, and not beyond the start of the process.
+    /// Returns the state of all objects at some point before the log entry at `position`, so that
+    /// the entry can be replayed. Returns `None` if all states that old have been dropped. States
+    /// are kept in memory for a few minutes, and do not survive a restart.
     #[must_use]
     pub fn objects_before(&self, position: u64) -> Option<LiveObjects> {
         self.objects.before(position)
     }
 
-    /// A piece of an object's state, or its absence, at the cut of `epoch`, provable against that
-    /// cut's header. `None` for cuts that are not remembered.
+    /// Proves a row of an object's state, or its absence, against the header of the cut of `epoch`.
+    /// Returns `None` if that cut is no longer in memory.
     #[must_use]
     pub fn object_proof(&self, epoch: Epoch, object: &Address, key: &[u8]) -> Option<ObjectProof> {
         let parts = self.parts_at(epoch)?;
@@ -285,15 +297,17 @@ impl ShardLedger {
         Some(ObjectProof::new(parts, value, &proof))
     }
 
-    /// What S is made of at the cut of `epoch`, as far back as [`ShardLedger::accounts_at`] goes.
+    /// Returns the components of the state root at the cut of `epoch`, or `None` if that cut is not
+    /// in memory. The same cuts are available as for [`ShardLedger::accounts_at`].
     #[must_use]
     pub fn parts_at(&self, epoch: Epoch) -> Option<StateParts> {
         if epoch == self.epoch { Some(self.parts()) } else { self.past.parts(epoch) }
     }
 
-    /// The accounts at the cut of `epoch`; none if that is in the future, or longer ago than is
-    /// remembered: some minutes, and not beyond the start of the process. Cost: a copy of all
-    /// accounts.
+    /// Returns the accounts at the cut of `epoch`, or `None` if that cut is in the future or no
+    /// longer in memory. Past cuts are kept for a few minutes, and do not survive a restart.
+    ///
+    /// Cost: a copy of all accounts.
     #[must_use]
     pub fn accounts_at(&self, epoch: Epoch) -> Option<CutAccounts> {
         let (parts, mut changed) = if epoch == self.epoch {
@@ -305,13 +319,13 @@ impl ShardLedger {
             Some((address, changed.remove(&address).unwrap_or(Some(account))?))
         };
         let mut accounts: Vec<_> = self.accounts.unordered().iter().filter_map(then).collect();
-        // What is left has been deleted since.
+        // The accounts that remain in `changed` have been deleted since that cut.
         accounts
             .extend(changed.into_iter().filter_map(|(address, account)| Some((address, account?))));
         Some(CutAccounts { shard: self.shard, parts, accounts })
     }
 
-    /// The store's record of the newest cut.
+    /// Returns the write that stores the metadata of the newest cut.
     pub(crate) fn meta_write(&self, saved: Extent) -> Write {
         let (history, levels) = (self.history.clone(), self.levels.clone());
         let (rules, log) = (self.objects.rules(), self.objects.parts().1);
@@ -333,7 +347,8 @@ impl ShardLedger {
         }
     }
 
-    /// The trie has all accounts of the next cut: it becomes the newest one.
+    /// Makes the executed cut the newest one, once all its slices are in the tries. Appends the
+    /// changes to `writes` and returns the cut's snapshot.
     fn finish(&mut self, execution: Execution, writes: &mut Vec<Write>) -> Snapshot {
         let Execution { epoch, plan, objects, rules, transactions, .. } = execution;
         let parts = self.parts();
@@ -421,8 +436,8 @@ impl Ledger for ShardLedger {
         Ok(())
     }
 
-    /// As the trait says. [`CutError::ForeignCredit`] also stands for a credit that the value names
-    /// as consumed and `credits` lacks; the caller fetches credits before it asks.
+    /// Plans the cut and starts its execution. [`CutError::ForeignCredit`] is also returned if
+    /// `credits` lacks a credit that `value` consumes, so the caller must fetch the credits first.
     ///
     /// # Panics
     /// If the value's epoch is not the next one: epochs of a shard are consecutive, and the caller
@@ -441,8 +456,9 @@ impl Ledger for ShardLedger {
             self.shard
         );
         let key = Planned::key(value, payments, credits);
-        // The check could not know what objects send and spend: their entries need not have been
-        // final then.
+        // `check_cut` made its plan without the payments and gas fees of objects, because the log
+        // entries that cause them may not have been final yet. So the cached plan can be reused
+        // only if the cut has no such payments or fees.
         let (mut sent, gas_fees) =
             (self.objects.sent(value.log.end), self.objects.gas_fees(value.log.end));
         let holds =
@@ -569,7 +585,7 @@ impl Ledger for ShardLedger {
     }
 }
 
-/// What a cut is made of beside accounts.
+/// The contents of a cut apart from its accounts.
 pub(crate) struct CutParts {
     pub(crate) limits: Limits,
     pub(crate) fee_account: Option<Address>,
@@ -581,7 +597,7 @@ pub(crate) struct CutParts {
     pub(crate) objects: (Rules, States, LogPoint),
 }
 
-/// The accounts that a genesis makes of these balances.
+/// Turns genesis balances into accounts with sequence number 0.
 pub(crate) fn genesis_accounts(
     balances: impl Iterator<Item = (Address, Amount)>,
 ) -> Vec<(Address, Account)> {

@@ -1,37 +1,43 @@
-//! A shard's state: accounts, payments, outbox and cursors, and how an epoch cut moves them.
+//! A shard's state (accounts, payments, outboxes and cursors), and how an epoch cut changes it.
 //!
 //! # Two states
-//! The *cut state* is what the newest snapshot header commits to; only a cut changes it. The *live
-//! state* is the cut state plus the certified payments that this replica has applied since.
-//! Applying debits the payer. The payee is credited when the payment is final ([`Ledger::credit`])
-//! or in a cut: so an account spends only money that no void can take back. Live balances are never
-//! stored, but replayed after each cut.
+//! The *cut state* is what the newest snapshot header commits to, and only a cut changes it. The
+//! *live state* is the cut state plus the certified payments that this replica has applied since.
+//! Applying a payment debits the payer. The payee is credited only when the payment is final
+//! ([`Ledger::credit`]) or in a cut, so an account never spends money that a cut could take back by
+//! voiding the payment's slot. Live balances are never stored. They are rebuilt by replaying
+//! payments after each cut.
 //!
 //! # The commitment
-//! S = H([`State`](smt_types::Domain::State), [`StateParts`]):
+//! The state root is S = H([`State`](smt_types::Domain::State), [`StateParts`]), with these parts:
 //!
-//! | part | is |
+//! | part | meaning |
 //! | --- | --- |
-//! | accounts, supply | root and sum of the account trie: key = address, value = canonical [`Account`], sum = balance. Its root depth is the shard's level h, so it is the sub-trie of the one network-wide trie below the shard's address |
-//! | outbox | root of a trie: key = H(OutboxKey, destination), value = canonical [`Channel`](smt_types::credit::Channel), sum 0; destinations ever paid |
-//! | cursors | the same under H(CursorKey, source): sources ever consumed |
-//! | history | the accumulator over all epochs' transaction tries, see [`history`] |
-//! | objects | root of the trie over all shared objects' states, see [`objects`] |
-//! | log | the last entry of the ordered log that this state holds |
+//! | accounts, supply | The root and sum of the account trie: key = address, value = canonical [`Account`], sum = balance. Its root depth is the shard's level h, so it is the sub-trie of one network-wide trie below the shard's address. |
+//! | outbox | The root of a trie with a leaf for each destination ever paid: key = H(OutboxKey, destination), value = canonical [`Channel`](smt_types::credit::Channel), sum 0. |
+//! | cursors | The root of a similar trie with a leaf for each source whose credits were ever consumed, under H(CursorKey, source). |
+//! | history | The accumulator over the transaction tries of all epochs. See [`history`]. |
+//! | objects | The root of the trie over the states of all shared objects. See [`objects`]. |
+//! | log | The last entry of the ordered log that this state includes. |
 //!
 //! # A cut
-//! `plan.rs` computes and checks everything before anything changes, so a refused cut leaves no
-//! trace. `execution.rs` hashes it in slices. The rules: `docs/internals/protocol.md`, 4.5.
+//! `plan.rs` computes and checks all changes before any is made, so a refused cut leaves no trace.
+//! `execution.rs` then hashes the changes in slices. The rules are in `docs/internals/protocol.md`,
+//! 4.5.
 //!
 //! # Invariants
-//! Σ account balances = trie sum = header supply, in 64 bits · supply changes by Σ consumed − Σ
-//! sent alone, since fees stay in the shard · per-level sums are those of the channels of their
-//! triangles · cursors and outboxes only grow · live balances are unsigned.
+//! - The sum of all account balances equals the trie's sum and the header's supply, and fits in 64
+//!   bits.
+//! - The supply changes only by the credits consumed minus the credits sent, since fees stay in the
+//!   shard.
+//! - The sums for each level equal the sums over the channels to that level's triangles.
+//! - Cursors and outboxes only grow.
+//! - Live balances are never negative.
 //!
 //! # Dependencies
-//! `smt-consensus`, for the [`Ledger`] port and its types alone. Without it the orphan rule would
-//! ask for an adapter in the daemon and a second one in the simulator. No clock, no disk, no
-//! threads, no iteration in hash order.
+//! The crate depends on `smt-consensus` only for the [`Ledger`] port and its types. Otherwise the
+//! orphan rule would require one adapter in the daemon and another in the simulator. It uses no
+//! clock, disk or threads, and never iterates in hash order.
 
 mod account;
 mod contents;

@@ -1,6 +1,9 @@
-//! Paths from a proven global root to an account, a payment or a value in an object's state, in the
-//! bytes that light clients read. Also links between two states of a shard. `smt-verify` reads them
-//! and shares no code with this module, so two programs have to agree.
+//! Encodes the proofs that light clients read.
+//!
+//! A *path* leads from a proven global root to an account, a payment or a value in an object's
+//! state. A *link* proves that one state of a shard continues an earlier one. `smt-verify` decodes
+//! both and shares no code with this module, so two independent programs have to agree on the
+//! format.
 
 use crate::account::StateParts;
 use crate::{AccountProof, ObjectProof, history::SlotProof};
@@ -21,17 +24,18 @@ const OBJECT: u8 = 3;
 /// First byte of a link.
 const LINK: u8 = 5;
 
-/// Where a shard stands under a global root.
+/// A shard's header with its Merkle path to a global root.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Place {
-    /// Its header.
+    /// The shard's header.
     pub header: SnapshotHeader,
     /// For each level, from the header upwards, the two siblings in order.
     pub siblings: Vec<[Field; 2]>,
 }
 
 impl Place {
-    /// Under the root over `headers`. `None` unless there is one for each shard.
+    /// Returns the header of `shard` with its Merkle path in the tree over `headers`. Returns
+    /// `None` unless there is one header for each shard.
     #[must_use]
     pub fn among(headers: &[SnapshotHeader], shard: ShardAddress) -> Option<Place> {
         let leaves: Vec<Field> = headers.iter().map(SnapshotHeader::poseidon).collect();
@@ -40,7 +44,8 @@ impl Place {
     }
 }
 
-/// From the global root to the parts of a shard's state.
+/// Encodes the prefix that all kinds of path share. It leads from the global root to the components
+/// of a shard's state root.
 fn state(kind: u8, place: &Place, parts: &StateParts) -> Vec<u8> {
     let mut path = vec![kind];
     path.extend(place.header.to_bytes());
@@ -54,8 +59,8 @@ fn state(kind: u8, place: &Place, parts: &StateParts) -> Vec<u8> {
     path
 }
 
-/// To an account, or to its absence. `sums`: what shows that balances add up on the way there.
-/// `None` if a part is too long.
+/// Encodes the path to an account, or to its absence. `sums` is the encoded proof that the balances
+/// along the path add up. Returns `None` if a part is too long for its length prefix.
 #[must_use]
 pub fn account(
     place: &Place,
@@ -71,20 +76,23 @@ pub fn account(
     Some(path)
 }
 
-/// To a value in an object's state, or to its absence. `None` if a part is too long.
+/// Encodes the path to a value in an object's state, or to its absence. Returns `None` if a part is
+/// too long for its length prefix.
 #[must_use]
 pub fn object(place: &Place, object: &Address, key: &[u8], proof: &ObjectProof) -> Option<Vec<u8>> {
     let mut path = state(OBJECT, place, &proof.parts);
     path.extend(object.0);
     path.extend(u16::try_from(key.len()).ok()?.to_le_bytes());
     path.extend(key);
-    // 0, or 1 with the length in 32 bits and the value.
+    // An absent value is encoded as 0. A present one is encoded as 1, its 32-bit length and its
+    // bytes.
     path.extend(proof.value.to_bytes());
     path.extend(proof.trie.iter());
     Some(path)
 }
 
-/// To a payment that the shard has kept. `None` if a part is too long.
+/// Encodes the path to a payment in the shard's history. Returns `None` if a part is too long for
+/// its length prefix.
 #[must_use]
 pub fn payment(
     place: &Place,
@@ -103,9 +111,11 @@ pub fn payment(
     Some(path)
 }
 
-/// Shows that a shard's state at the end of `history` continues its state of the earlier epoch
-/// `from`. It stands between a proof and a path. Empty if both epochs are the same; `None` if nodes
-/// of the history are missing.
+/// Encodes a link, which proves that a shard's state at the end of `history` continues its state at
+/// the earlier epoch `from`. In a proof file, the link comes between the proof and the path.
+///
+/// The link is empty if both epochs are the same. Returns `None` if nodes of the history are
+/// missing.
 #[must_use]
 pub fn link(history: &impl HistoryNodes, succession: &Succession, from: Epoch) -> Option<Vec<u8>> {
     let to = Epoch(history.size());
@@ -117,7 +127,8 @@ pub fn link(history: &impl HistoryNodes, succession: &Succession, from: Epoch) -
     link.extend(u16::try_from(proof.len()).ok()?.to_le_bytes());
     link.extend(proof);
     let closed = succession.committees().zip(succession.hand_overs());
-    // A closing header of epoch `from` or `to` is in the reader's files already.
+    // Include only the hand-overs strictly between the two epochs. The client already has the
+    // headers of `from` and `to` in its proof files.
     for (committee, hand_over) in
         closed.filter(|(_, last)| from < last.header.epoch && last.header.epoch < to)
     {

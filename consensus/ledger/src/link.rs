@@ -10,12 +10,12 @@ use std::collections::BTreeMap;
 /// Length of a link's canonical bytes.
 pub(crate) const LINK_BYTES: usize = 2 * (8 + 16 + 32);
 
-/// Both directions of exchange with one other shard.
+/// The two channels for credits between this shard and one other shard, the peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub struct Link {
-    /// Our outbox for it.
+    /// The credits that this shard has put into its outbox for the peer.
     pub sent: Channel,
-    /// Our cursor on its outbox for us.
+    /// This shard's cursor: the credits that it has consumed from the peer's outbox.
     pub received: Channel,
 }
 
@@ -25,11 +25,11 @@ pub(crate) fn link_changes(links: &BTreeMap<ShardAddress, Link>) -> LinkChanges 
         sent: link.sent,
         received: link.received,
     };
-    // A shard has at most as many adjacent ones as the list has room for.
+    // Nothing is truncated, because the list has room for all shards that can be adjacent.
     LinkChanges(Bounded::truncated(links.iter().map(link).collect()))
 }
 
-/// Root hashes of the outbox and the cursor trie over these links.
+/// Returns the root hashes of the outbox trie and the cursor trie over these links.
 pub(crate) fn link_roots(
     links: &BTreeMap<ShardAddress, Link>,
 ) -> Result<(Digest, Digest), smt_trie::UpdateError> {
@@ -39,7 +39,7 @@ pub(crate) fn link_roots(
     Ok((Digest(outboxes.root().hash), Digest(cursors.root().hash)))
 }
 
-/// Enters links into the two tries; a direction never used has no entry.
+/// Writes links into the outbox and cursor tries. A direction that was never used gets no leaf.
 pub(crate) fn put_links(
     outboxes: &mut Trie,
     cursors: &mut Trie,
@@ -57,12 +57,12 @@ pub(crate) fn put_links(
     Ok(())
 }
 
-/// Key of a shard's entry in the outbox or cursor trie (`domain` says which).
+/// Returns a peer's key in the outbox or the cursor trie. `domain` selects the trie.
 fn channel_key(domain: Domain, peer: &ShardAddress) -> smt_trie::Key {
     hash::hash_of(domain, peer).0
 }
 
-/// A channel's leaf. Its sum is zero: accounts hold the value.
+/// Returns a channel's leaf. Its sum is zero, because only accounts hold money.
 fn channel_leaf(channel: &Channel) -> Leaf {
     Leaf { value: channel.to_bytes(), sum: 0 }
 }

@@ -1,9 +1,12 @@
-//! The live state: the cut, and what this replica has applied since.
+//! The live balances: the accounts at the newest cut, plus the payments that this replica has
+//! applied since.
 //!
-//! A payment is debited when it is applied and credited when it is final. So only money is spent
-//! here that no void can take back, and a payment signed as applied never falls out of the live
-//! state because another one did. The fee is debited with the amount, and reaches the fee account
-//! only in a cut.
+//! The payer is debited when a payment is applied, but the payee is credited only when the payment
+//! is final. Until then, a cut could still void the payment's slot. If the payee had already spent
+//! the money, its own payments would have to be undone too, although this replica has signed that
+//! it applied them. Crediting only final payments prevents that.
+//!
+//! The fee is debited together with the amount, and reaches the fee account only in a cut.
 
 use crate::account::Accounts;
 use crate::history::{Entry, Fate};
@@ -34,9 +37,10 @@ pub(crate) struct Live {
     /// The fee of each payment.
     fee: Amount,
     overlay: Table<Address, LiveAccount>,
-    /// In the order in which they were applied here.
+    /// The applied payments that are in no cut yet, in the order in which this replica applied
+    /// them.
     ahead: Vec<(Slot, Transfer)>,
-    /// Of these, the ones that are final and have been credited.
+    /// The payments in `ahead` that are final and whose payees have been credited.
     credited: Vec<(Slot, Transfer)>,
 }
 
@@ -45,12 +49,14 @@ impl Live {
         Live { fee, overlay: Table::new(), ahead: Vec::new(), credited: Vec::new() }
     }
 
-    /// The payments applied and in no cut, in (payer, seq) order. For queries: sorts them.
+    /// Returns the applied payments that are in no cut yet, in (payer, seq) order. It sorts them on
+    /// each call, so it is meant for queries.
     pub(crate) fn ahead(&self) -> impl Iterator<Item = (Slot, PaymentId)> + '_ {
         sorted(&self.ahead)
     }
 
-    /// Of these, the ones that have been credited.
+    /// Returns the payments that are in no cut yet and whose payees have been credited, in (payer,
+    /// seq) order.
     pub(crate) fn credited(&self) -> impl Iterator<Item = (Slot, PaymentId)> + '_ {
         sorted(&self.credited)
     }
@@ -66,8 +72,9 @@ impl Live {
             .or_else(|| cut.get(address).map(|account| (*account).into()))
     }
 
-    /// Debits the payer, if the slot is next and funded; changes nothing otherwise. A payee inside
-    /// has an account from here on.
+    /// Debits the payer. Fails without any change if `slot` is not the payer's next slot, or if the
+    /// balance is too low. If the payee is in this shard, its account is created but not yet
+    /// credited.
     pub(crate) fn apply(
         &mut self,
         cut: &Accounts,
@@ -97,20 +104,22 @@ impl Live {
         }
         let known = || cut.get(&transfer.payee).copied().unwrap_or_default().into();
         let payee = self.overlay.entry(transfer.payee).or_insert_with(known);
-        // Cannot overflow: all balances of the shard together fit 64 bits at the cut, and payments
-        // only move them.
+        // This cannot overflow, because the shard's total balance fits in 64 bits at the cut, and
+        // payments only move money.
         if let Some(balance) = payee.balance.checked_add(transfer.amount) {
             payee.balance = balance;
             self.credited.push((slot, transfer));
         }
     }
 
-    /// Starts again from a new cut and replays what is still ahead. `passed`: the slots of that
-    /// cut.
+    /// Rebuilds the live state on top of a new cut, by replaying the payments that the cut does not
+    /// include. `passed` lists the slots that the cut has decided.
     ///
-    /// Returns the payments that fell out: those at slots that the cut passed without them. Beyond
-    /// the fault bound also those that their payer can no longer fund. Cost: a few look-ups for
-    /// each payment ahead.
+    /// Returns the payments that have dropped out, because the cut decided their slots differently.
+    /// If more replicas are faulty than the protocol tolerates, it also returns payments that their
+    /// payers can no longer fund.
+    ///
+    /// Cost: a few look-ups for each payment that was in no cut.
     pub(crate) fn rebase(&mut self, cut: &Accounts, passed: &[Entry]) -> Vec<(Slot, PaymentId)> {
         self.overlay.clear();
         let mut joined = Table::new();
@@ -120,8 +129,8 @@ impl Live {
                 joined.insert(id, ());
             }
         }
-        // Credits first: in the order they were applied in, debits then find their predecessors and
-        // their funds.
+        // Credit the payees first, because later payments may have spent that money. Then debit the
+        // payers in the original order, so that each payer's seqs stay in sequence.
         let (mut credited, mut ahead) = (take(&mut self.credited), take(&mut self.ahead));
         for (slot, transfer) in credited.drain(..) {
             if cut.get(&slot.payer).is_none_or(|account| slot.seq >= account.next_seq) {
@@ -130,12 +139,13 @@ impl Live {
         }
         let mut displaced = Vec::new();
         for (slot, transfer) in ahead.drain(..) {
-            // A payment whose slot the cut has passed without it cannot be applied again.
+            // If the cut has decided a payment's slot differently, applying it again fails.
             if !joined.contains_key(&transfer.id) && self.apply(cut, slot, transfer).is_err() {
                 displaced.push((slot, transfer.id));
             }
         }
-        // The old lists keep their memory: the next epoch is mostly like the last one.
+        // Reuse the old lists' allocations, because the next epoch is usually about as large as the
+        // last.
         credited.append(&mut self.credited);
         ahead.append(&mut self.ahead);
         (self.credited, self.ahead) = (credited, ahead);

@@ -13,7 +13,7 @@
 //! | | `failure`, `built_in` | the errors of a call; CBOR for built-in programs |
 //! | | `instance` | an object's program, owner and pending upgrade |
 //! | | `size`, `price` | what rows cost, and quotas; the price of storage |
-//! | | `gas`, `budgets` | gas balances, sponsors and rates; the rates of the shard's buckets |
+//! | | `gas`, `budgets` | gas balances, sponsors and rates; the shard's fuel and bytes per second |
 //! | | `pending` | the messages whose replies have not run |
 //! | | `queue`, `records` | each object's balance and waiting calls; the registry's state |
 //! | | `room` | which messages of a cut may wait |
@@ -26,10 +26,10 @@
 //! | | `charges`, `deposits` | who pays for a row, and whether a call fits; buying and releasing storage |
 //! | | `refills` | buying, moving and releasing gas; naming members |
 //! | | `usage`, `tab` | the bytes that an item takes from the shard's budget; whether its payer covers it |
-//! | | `removal`, `creation` | how an object ends; how it begins |
+//! | | `removal`, `creation` | removing and creating objects |
 //! | programs | `defect`, `structure` | why a module is refused; the limits on its structure |
 //! | | `data_type` | the types of arguments, answers and stored values |
-//! | | `description` | what an object offers |
+//! | | `description` | a program's declared state, methods and events |
 //! | | `tables`, `fit` | which indexes a new version builds and drops; whether it is compatible with stored data and old clients |
 //! | | `program` | the trait that all programs implement |
 //! | | `limiter`, `host`, `sandbox`, `engine` | WebAssembly: an instance's memory, host functions, reusing instances, compiling and running |
@@ -44,7 +44,7 @@
 //! | | `entry` | runs a log entry |
 //! | | `simulation` | tries a call on a copy |
 //! | | `runs` | runs entries on a copy of the live state, off the core's thread |
-//! | | `rehearsal`, `trial` | a dry run of an upgrade; objects without a log, for tests |
+//! | | `upgrade_preview`, `trial` | an upgrade on a copy of the state; objects without a log, for tests |
 //! | | `dry_run` | one call of a module on the state of a program's unit test |
 //! | cuts | `pinned` | the rows of a cut that is served to other nodes |
 //! | | `cuts` | the state at each cut, its trie and its proofs |
@@ -92,7 +92,6 @@ mod quotas;
 mod records;
 mod refills;
 mod registry;
-mod rehearsal;
 mod removal;
 mod room;
 mod runs;
@@ -109,6 +108,7 @@ mod tables;
 mod tests;
 mod trial;
 mod upgrade;
+mod upgrade_preview;
 mod usage;
 
 pub use browse::{ScheduledCall, Selection};
@@ -134,7 +134,6 @@ pub use program::Program;
 pub use queue::{Failing, TIME_KEY};
 pub use records::{PART_BYTES, object_key, program_cost};
 pub use registry::{MAX_REGISTRY_FUEL, RegistryMethod};
-pub use rehearsal::{Rehearsal, program_hash, rehearse};
 pub use simulation::{Attempt, Simulated, Writes};
 pub use size::{OBJECT_BYTES, Quota, UNITS_KEY, Usage, compiled_cost, row_cost, units_for};
 pub use smt_types::proof::{trie_key, value_digest};
@@ -143,6 +142,7 @@ pub use stopped::{Inheritance, Stopped, TooMuchGas};
 pub use structure::{MAX_MODULE_BYTES, imports};
 pub use tables::INDEX;
 pub use trial::{Trial, Tried};
+pub use upgrade_preview::{UpgradePreview, preview_upgrade, program_hash};
 
 pub(crate) use cuts::{Objects, Settlement};
 pub(crate) use pinned::Pinned;

@@ -1,8 +1,9 @@
-//! Accounts at earlier cuts, for proofs about a cut that was proven while the ledger went on.
+//! The accounts at earlier cuts. By the time a recursive proof of a cut arrives, the ledger has
+//! executed later cuts. Clients still need Merkle paths to their accounts in the proven cut.
 //!
-//! Each cut leaves the earlier values of the accounts that it changed, in memory and bounded.
-//! Undoing these changes gives the accounts of an earlier cut. Whoever asks for them builds the
-//! trie.
+//! Each cut records the previous values of the accounts that it changed, in a bounded amount of
+//! memory. Undoing these changes yields the accounts of an earlier cut. The caller builds the trie
+//! over them.
 
 use crate::account::{Account, StateParts, leaf_of};
 use crate::{AccountProof, LedgerError};
@@ -10,25 +11,26 @@ use smt_trie::{Settings, Trie};
 use smt_types::{Address, Epoch, ShardAddress};
 use std::collections::{BTreeMap, VecDeque};
 
-/// Changes of accounts remembered for each level of a network above the first: at full load those
-/// of a minute and a half, some 30 MB.
+/// The number of account changes that are kept, before it is multiplied by `levels` for a larger
+/// network. At full load it covers a minute and a half, and takes about 30 MB.
 const CHANGES_PER_LEVEL: usize = 1 << 19;
-/// Cuts remembered.
+/// The largest number of cuts that are kept.
 const CUTS_MAX: usize = 4096;
-/// How long a cut is remembered after the next has replaced it, for each level. A proof comes much
-/// sooner.
+/// How long a cut is kept after the next one has replaced it, in microseconds, before it is
+/// multiplied by `levels`. The recursive proof of the cut arrives much sooner.
 const AGE_US_PER_LEVEL: u64 = 15 * 60 * 1_000_000;
-/// So few changes take less than a megabyte, and are not forgotten for their age.
+/// Up to this many changes take less than a megabyte, so they are kept however old they are.
 const CHANGES_FEW: usize = 1 << 14;
 
-/// Each level of the tree of proofs delays the global proof, so a shard of a higher network
-/// remembers more.
+/// Returns the factor by which the limits scale. Each level of the proof tree delays the global
+/// proof, so a shard of a larger network keeps more cuts.
 fn levels(shard: ShardAddress) -> u8 {
     shard.level().saturating_sub(1).max(1)
 }
 
-/// How long a shard remembers a replaced cut. With limits on size alone, light traffic would make
-/// memory grow for more than an hour.
+/// Returns how long a shard keeps a cut after the next one has replaced it, in microseconds.
+/// Without this limit, a shard with light traffic would take more than an hour to reach the size
+/// limits, and its memory would grow for all that time.
 pub(crate) fn age_us_max(shard: ShardAddress) -> u64 {
     AGE_US_PER_LEVEL.saturating_mul(levels(shard).into())
 }
@@ -40,7 +42,8 @@ struct Earlier {
     /// The time of the next cut.
     replaced_us: u64,
     parts: StateParts,
-    /// What the next cut has changed; none for accounts that this one does not have.
+    /// This cut's values of the accounts that the next cut changed. The value is `None` for an
+    /// account that did not exist yet.
     changed: Vec<(Address, Option<Account>)>,
 }
 
@@ -59,6 +62,8 @@ impl Past {
         Past { cuts: VecDeque::new(), changes: 0, changes_max, age_us_max: age_us_max(shard) }
     }
 
+    /// Records the cut of `epoch`, which the next cut has just replaced. Drops the oldest cuts
+    /// until the limits on size, number and age hold.
     pub(crate) fn push(
         &mut self,
         epoch: Epoch,
@@ -89,14 +94,16 @@ impl Past {
         self.cuts.get(first).filter(|cut| cut.epoch == epoch).map(|cut| cut.parts)
     }
 
-    /// Parts of the state at `epoch`, and what accounts were then that have changed since.
+    /// Returns the parts of the state at `epoch`, and the values at `epoch` of all accounts that
+    /// have changed since.
     pub(crate) fn at(
         &self,
         epoch: Epoch,
     ) -> Option<(StateParts, BTreeMap<Address, Option<Account>>)> {
         let parts = self.parts(epoch)?;
         let first = self.cuts.partition_point(|cut| cut.epoch < epoch);
-        // The oldest change counts, so it is entered last.
+        // Iterate from newest to oldest, so that each account ends up with the value from before
+        // its first change.
         let changes = self.cuts.range(first..).rev().flat_map(|cut| cut.changed.iter().copied());
         Some((parts, changes.collect()))
     }
@@ -107,7 +114,7 @@ impl Past {
 pub struct CutAccounts {
     /// The shard.
     pub shard: ShardAddress,
-    /// The parts of its state after the cut.
+    /// The parts of the shard's state after the cut.
     pub parts: StateParts,
     /// All accounts, in any order.
     pub accounts: Vec<(Address, Account)>,
@@ -121,10 +128,10 @@ pub struct CutTrie {
 }
 
 impl CutAccounts {
-    /// Builds the trie. Cost: a hash an account.
+    /// Builds the trie. Cost: one hash per account.
     ///
     /// # Errors
-    /// [`LedgerError::Accounts`], never for accounts that a ledger has given.
+    /// [`LedgerError::Accounts`], which cannot occur for accounts that came from a ledger.
     pub fn build(self) -> Result<CutTrie, LedgerError> {
         let CutAccounts { shard, parts, accounts } = self;
         let settings = Settings { root_depth: shard.level(), ..Settings::default() };
@@ -136,7 +143,7 @@ impl CutAccounts {
 }
 
 impl CutTrie {
-    /// Whether the accounts are those that the parts commit to.
+    /// Returns whether the trie's root and sum are those that the cut's state commits to.
     #[must_use]
     pub fn matches_parts(&self) -> bool {
         (self.trie.root().hash, self.trie.root().sum)
@@ -149,7 +156,7 @@ impl CutTrie {
         AccountProof::new(self.parts, &self.trie.prove(&address.0))
     }
 
-    /// What shows that balances add up on the way to the account.
+    /// Returns the encoded proof that the balances add up along the path to the account.
     #[must_use]
     pub fn sums(&self, address: &Address) -> Vec<u8> {
         self.trie.prove_sums(&address.0)

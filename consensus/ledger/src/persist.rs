@@ -1,13 +1,14 @@
 //! Writes a whole ledger to a store, and opens it again. `store.rs` defines the rows.
 //!
-//! A state can be larger than a write set, so it replaces the one in a store in three steps. A
-//! crash before the last leaves the old state.
+//! A state can be too large for one atomic write set. So a store has two sets of columns for
+//! accounts and objects, called *sides*, of which one is in use. A new state replaces the old one
+//! in three steps, and a crash before the last step leaves the old state intact.
 //!
-//! 1. [`ShardLedger::spare_rows`] clears the side of the store that is not in use.
-//! 2. [`ShardLedger::move_beside`] chooses that side, and [`ShardLedger::bulk`] fills it. The
-//!    store's replica may run meanwhile.
-//! 3. [`ShardLedger::replacing`] changes sides, in one small set. Step 1 then frees the old state's
-//!    space.
+//! 1. [`ShardLedger::spare_rows`] clears the side that is not in use.
+//! 2. [`ShardLedger::move_beside`] selects that side, and [`ShardLedger::bulk`] fills it. The
+//!    store's replica may keep running meanwhile.
+//! 3. [`ShardLedger::replacing`] switches sides in one small write set. Repeating step 1 then frees
+//!    the old state's space.
 
 use crate::error::LedgerError;
 use crate::history;
@@ -19,24 +20,26 @@ use smt_consensus::stored;
 use smt_types::ShardAddress;
 
 impl ShardLedger {
-    /// Everything that [`ShardLedger::open`] reads, and the history nodes that later proofs need:
-    /// for an empty store. It is a copy of the whole state, so a node writes [`ShardLedger::bulk`]
-    /// in parts instead. A cut writes its changes alone.
+    /// Returns the writes that put this ledger into an empty store. They hold everything that
+    /// [`ShardLedger::open`] reads, and the history nodes that later proofs need.
+    ///
+    /// This copies the whole state, so a node writes [`ShardLedger::bulk`] in parts instead. A cut
+    /// writes only its own changes.
     #[must_use]
     pub fn writes(&self) -> Vec<Write> {
         self.bulk().chain(self.replacing()).collect()
     }
 
-    /// The accounts and the objects' rows, made one at a time. They have no effect on a store until
-    /// [`ShardLedger::replacing`] follows.
+    /// Returns the writes of all accounts and object rows, produced lazily. They do not change the
+    /// store's state until [`ShardLedger::replacing`] is written too.
     pub fn bulk(&self) -> impl Iterator<Item = Write> {
         let (rows, side) = (self.live_objects().all(), self.saved.extent.side);
         let rows = rows.map(move |(key, value)| object_write(side, (key, Some(value.to_vec()))));
         Extent::bulk(side, &self.trie).chain(rows)
     }
 
-    /// Deletes all rows on the side that the store of `shard` does not use: an old state, or a part
-    /// of a fetched one.
+    /// Returns the writes that delete all rows on the unused side of the store of `shard`. That
+    /// side may hold an old state, or part of a fetched one.
     ///
     /// # Errors
     /// [`LedgerError`] if the store holds no ledger of that shard.
@@ -76,13 +79,15 @@ impl ShardLedger {
             .collect()
     }
 
-    /// Reads the ledger of `shard` back, live = cut. The caller compares
-    /// [`ShardLedger::state_root`] with the header of [`epoch`](crate::Ledger::epoch): records are
-    /// checked for their form alone. Cost: one hash of 128 bytes a trie node, some microseconds an
-    /// account.
+    /// Loads the ledger of `shard` from a store, with a live state that equals the cut state.
+    ///
+    /// Only the form of the records is checked, so the caller must compare
+    /// [`ShardLedger::state_root`] with the header of [`epoch`](crate::Ledger::epoch).
+    ///
+    /// Cost: one hash of 128 bytes per trie node, and a few microseconds per account.
     ///
     /// # Errors
-    /// [`LedgerError`] for an empty store, another shard's, and damaged records.
+    /// [`LedgerError`] if the store is empty, belongs to another shard, or has damaged records.
     pub fn open(shard: ShardAddress, reader: &dyn Reader) -> Result<ShardLedger, LedgerError> {
         let meta = read_meta(shard, reader)?;
         if meta.levels.levels.len() != usize::from(shard.level()) {

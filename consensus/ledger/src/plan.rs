@@ -1,5 +1,9 @@
-//! What a cut would change (`docs/internals/protocol.md`, 4.5). Everything is computed and checked
-//! here, and nothing is changed.
+//! Computes the *plan* of a cut: everything that the cut would change
+//! (`docs/internals/protocol.md`, 4.5). All checks happen here, and no state is modified.
+//!
+//! A *slot* is one sequence number of one payer. A cut *passes* a slot either with a payment, which
+//! then *joins* the cut, or as a *void* without one. Money and messages for other shards travel as
+//! *credits*, which are packed into *parcels*.
 
 use crate::account::{Account, Accounts};
 use crate::history::{Entry, Fate};
@@ -18,7 +22,7 @@ use smt_types::{
 use std::collections::BTreeMap;
 use std::mem::take;
 
-/// The state a cut extends.
+/// The state at the previous cut, to which a plan applies.
 pub(crate) struct Base<'a> {
     pub(crate) shard: ShardAddress,
     pub(crate) routes: Routes,
@@ -26,8 +30,8 @@ pub(crate) struct Base<'a> {
     pub(crate) links: &'a BTreeMap<ShardAddress, Link>,
     pub(crate) levels: &'a SierpinskiClock,
     pub(crate) supply: Amount,
-    /// The fee of each payment, and the account that collects it. Without prices there is none, and
-    /// the fee is 0.
+    /// The fee of each payment, and the account that collects it. On a network without prices, the
+    /// fee is 0 and there is no such account.
     pub(crate) fee: Amount,
     pub(crate) fee_account: Option<Address>,
     pub(crate) objects: &'a Objects,
@@ -38,24 +42,24 @@ pub(crate) struct Base<'a> {
 pub(crate) struct Plan {
     /// Payments that join, in (payer, seq) order.
     pub(crate) joined: Vec<Joined>,
-    /// They and the voids, in the same order.
+    /// The outcomes of all passed slots, both payments and voids, in (payer, seq) order.
     pub(crate) entries: Vec<Entry>,
-    /// Ascending by address.
+    /// The new values of the changed accounts, ascending by address.
     pub(crate) accounts: Vec<(Address, Account)>,
     pub(crate) links: BTreeMap<ShardAddress, Link>,
     /// The new parcels, each with the adjacent shard that it goes to.
     pub(crate) outgoing: Vec<(ShardAddress, Parcel)>,
-    /// Messages and replies for this shard's objects. Those of one sender are in its order.
+    /// The messages and replies for this shard's objects. Those from one sender keep their order.
     pub(crate) for_objects: Vec<Credit>,
     /// What the fee account collects for payments and for gas.
     pub(crate) fees: Amount,
-    /// The replies to messages that have found no room.
+    /// The replies that refuse messages for which there was no room.
     pub(crate) refused: Vec<Credit>,
     pub(crate) levels: SierpinskiClock,
     pub(crate) supply: Amount,
 }
 
-/// A plan, and what it was made for.
+/// A cached plan, with the digest of the inputs that it was made from.
 #[derive(Clone, Debug)]
 pub(crate) struct Planned {
     pub(crate) key: Digest,
@@ -63,8 +67,10 @@ pub(crate) struct Planned {
 }
 
 impl Planned {
-    /// Binds everything that [`Base::plan`] looks at, and not the stamps of a value: they are set
-    /// after its first check. Cost: hashes 32 bytes a payment.
+    /// Hashes the parts of a proposed cut that [`Base::plan`] reads. The value's timestamps are
+    /// left out, because they are set only after its first check.
+    ///
+    /// Cost: hashing 32 bytes per payment.
     pub(crate) fn key(
         value: &CutValue,
         payments: &[Known<'_>],
@@ -81,7 +87,7 @@ impl Planned {
             &value.consumed,
         )));
         part(&u64::try_from(payments.len()).unwrap_or(u64::MAX).to_le_bytes());
-        // In one piece, which is several times faster.
+        // Hash all ids in one call, which is several times faster than one call for each.
         part(payments.iter().map(|payment| payment.id.0.0).collect::<Vec<_>>().as_flattened());
         let chains = credits
             .iter()
@@ -94,8 +100,9 @@ impl Planned {
 /// What one payment, void or credit changes at one account.
 struct Change {
     address: Address,
-    /// What is added. A payer's first change has the balance before the cut in it, which saves a
-    /// look-up.
+    /// The amount added to the balance, which is negative for a debit. In a payer's first change,
+    /// the payer's balance before the cut is added in too, so that its account need not be looked
+    /// up again.
     amount: i128,
     /// The payer's next seq; 0 for a payee and for an object.
     next_seq: Seq,
@@ -106,10 +113,12 @@ impl Base<'_> {
         self.accounts.get(address).copied().unwrap_or_default()
     }
 
-    /// Checks a cut and computes what it changes. `sent`: what objects have sent in its entries of
-    /// the log, whose gas has cost `gas_fees`. That never makes a cut invalid: objects spend only
-    /// what earlier cuts have credited to them. Nor does a lack of room for messages, because a
-    /// refusal takes back only what this cut has credited.
+    /// Checks a cut and computes its changes. `sent` has the payments and messages that objects
+    /// have sent in the cut's log entries, and `gas_fees` is the price of those entries' gas.
+    ///
+    /// Neither `sent` nor `gas_fees` can make a cut invalid, because objects spend only money that
+    /// earlier cuts have credited to them. Refusing a message for lack of room cannot make a cut
+    /// invalid either. The refund takes back only the money that the same cut has just credited.
     pub(crate) fn plan(
         &self,
         value: &CutValue,
@@ -183,7 +192,7 @@ impl Base<'_> {
         });
         for (Known { slot, id, payment }, index) in prefetched.copied().zip(0u32..) {
             if !self.shard.contains(&slot.payer) {
-                // Accounts of other shards hold nothing here.
+                // A payer of another shard has no balance here, so its payment cannot be funded.
                 return Err(CutError::Negative(slot.payer));
             }
             let payer = self.account(&slot.payer);
@@ -217,7 +226,8 @@ impl Base<'_> {
             if slot.seq < payer.next_seq {
                 continue;
             }
-            // A slot is either kept or void, and of this shard.
+            // A void slot must belong to this shard, and must not also have a payment or be listed
+            // twice.
             let index = slots.binary_search_by_key(slot, |passed| passed.slot);
             match index.err().filter(|_| self.shard.contains(&slot.payer)) {
                 Some(index) => slots.insert(index, Passed { slot: *slot, payment: None, payer }),
@@ -228,8 +238,8 @@ impl Base<'_> {
     }
 }
 
-/// A payment that joins, and its index among those given. Payee and amount are copies: once sorted,
-/// payments would be read from all over the memory.
+/// A payment that joins the cut, with its index in the input. The payee and amount are copied,
+/// because after sorting, reading them through a reference would miss the cache.
 #[derive(Clone, Copy)]
 struct Joining<'p> {
     id: PaymentId,
@@ -243,9 +253,9 @@ struct Joining<'p> {
 #[derive(Clone, Copy)]
 struct Passed<'p> {
     slot: Slot,
-    /// `None` for a void.
+    /// The slot's payment, or `None` if the slot is void.
     payment: Option<Joining<'p>>,
-    /// The payer before the cut.
+    /// The payer's account before the cut.
     payer: Account,
 }
 
@@ -265,14 +275,15 @@ impl Planner<'_> {
         self.links.entry(peer).or_insert(link)
     }
 
-    /// Changes a balance and no seq. A message without money opens no account.
+    /// Changes a balance without advancing a seq. An amount of 0 is ignored, so that a message
+    /// without money creates no account.
     fn add(&mut self, address: Address, amount: i128) {
         if amount != 0 {
             self.changes.push(Change { address, amount, next_seq: Seq(0) });
         }
     }
 
-    /// Collects the fee of a payment. Returns what its payer loses.
+    /// Collects the fee of a payment, and returns the payer's total debit.
     fn charge(&mut self, amount: Amount, fee: Amount) -> Result<i128, CutError> {
         self.fees = self.fees.checked_add(fee).ok_or(CutError::Overflow)?;
         Ok(i128::from(amount.0).saturating_add(fee.0.into()))
@@ -286,7 +297,8 @@ impl Planner<'_> {
         }
     }
 
-    /// Passes the next slots of one payer.
+    /// Processes the slots of one payer, which must continue its seqs without a gap. Debits the
+    /// payer and credits or sends each payment.
     fn pass(&mut self, slots: &[Passed<'_>]) -> Result<(), CutError> {
         let Account { mut balance, next_seq: mut next } =
             slots.first().map(|first| first.payer).unwrap_or_default();
@@ -330,8 +342,9 @@ impl Planner<'_> {
         }
     }
 
-    /// Consumes what the value names. A credit for another shard leaves again with this cut, and
-    /// changes nothing here but the two channels.
+    /// Consumes the credits from other shards that `value` names. If this shard is only a relay for
+    /// a credit, the credit is forwarded in the same cut. It then changes no balance here, only the
+    /// incoming and the outgoing channel.
     fn consume(
         &mut self,
         value: &CutValue,
@@ -368,7 +381,7 @@ impl Planner<'_> {
         Ok(())
     }
 
-    /// Packs the issued credits into parcels, and moves the outboxes behind them.
+    /// Packs the outgoing credits into parcels, and advances the outboxes past them.
     fn pack(&mut self) -> Result<Vec<(ShardAddress, Parcel)>, CutError> {
         let mut packed = Vec::new();
         for (peer, credits) in take(&mut self.outgoing) {
@@ -381,8 +394,8 @@ impl Planner<'_> {
         Ok(packed)
     }
 
-    /// Keeps the messages for which there is room, those with money first, and refuses the others.
-    /// Returns the replies that refuse them.
+    /// Decides which of the messages for this shard's objects fit into their queues. Messages with
+    /// money get the free room first. Returns the replies that refuse the remaining messages.
     fn admit(&mut self) -> Vec<Credit> {
         if self.for_objects.is_empty() {
             return Vec::new();
@@ -414,7 +427,8 @@ impl Planner<'_> {
         refused
     }
 
-    /// What the changed links have sent and received in this epoch, by peer.
+    /// Returns the amounts that this cut sends to and receives from each peer whose link it
+    /// changes.
     fn turnover(&self) -> impl Iterator<Item = Result<(ShardAddress, u128, u128), CutError>> + '_ {
         self.links.iter().map(|(peer, link)| {
             let before = self.base.links.get(peer).copied().unwrap_or_default();
@@ -425,7 +439,8 @@ impl Planner<'_> {
         })
     }
 
-    /// The per-level sums after this cut.
+    /// Returns the sums of the money exchanged with other shards after this cut, by level of the
+    /// hierarchy.
     fn levels(&self, value: &CutValue) -> Result<SierpinskiClock, CutError> {
         let own = self.base.shard;
         let epochs: BTreeMap<ShardAddress, u64> =
@@ -434,7 +449,8 @@ impl Planner<'_> {
         for turnover in self.turnover() {
             let (peer, sent, received) = turnover?;
             levels.send(&own, &peer, sent).map_err(|_| CutError::Overflow)?;
-            // A link changed by sending alone brings no epoch.
+            // Record the peer's epoch only if this cut has consumed credits from the peer. The link
+            // also changes if this cut has only sent credits to it.
             let before = self.base.links.get(&peer).map_or(0, |link| link.received.count);
             let consumed = self.links.get(&peer).is_some_and(|link| link.received.count > before);
             let epoch = epochs.get(&peer).copied().filter(|_| consumed).unwrap_or(0);
@@ -443,9 +459,11 @@ impl Planner<'_> {
         Ok(levels)
     }
 
-    /// The accounts after this cut, ascending. Debits may come from credits of the same cut.
+    /// Returns the changed accounts after this cut, ascending by address. Only the net change of
+    /// each account is checked, so a payer may spend money that it receives in the same cut.
     fn accounts(&mut self) -> Result<Vec<(Address, Account)>, CutError> {
-        // The first fault in this order is the one named, whatever the order of the payments was.
+        // Sort by address, so that an error names the same account whatever the order of the
+        // payments was.
         self.changes.sort_unstable_by_key(|change| change.address);
         let payees = self.changes.iter().filter(|change| change.next_seq == Seq(0));
         self.base.accounts.prefetch(payees.map(|change| &change.address));
@@ -470,8 +488,8 @@ impl Planner<'_> {
         Ok(accounts)
     }
 
-    /// The sum of all balances, which still fits 64 bits. Only forged credits of a lost source
-    /// shard can break this.
+    /// Returns the sum of all balances after this cut, and checks that it fits in 64 bits. Only
+    /// forged credits from a compromised shard can make it overflow.
     fn supply(&self) -> Result<Amount, CutError> {
         let (mut plus, mut minus) = (u128::from(self.base.supply.0), 0u128);
         for turnover in self.turnover() {
@@ -479,7 +497,8 @@ impl Planner<'_> {
             plus = plus.checked_add(received).ok_or(CutError::Overflow)?;
             minus = minus.checked_add(sent).ok_or(CutError::Overflow)?;
         }
-        // Where more is sent than there is, some payer is negative, and named as such.
+        // Saturating is safe: if more is sent than the shard has, some payer's balance is negative,
+        // and `accounts` reports that.
         u64::try_from(plus.saturating_sub(minus)).map(Amount).map_err(|_| CutError::Overflow)
     }
 }

@@ -1,20 +1,21 @@
-//! How accounts are stored: as a log of rows, from which old rows are deleted as fast as new ones
-//! are added.
+//! Stores a shard's accounts on disk, as a log of rows that each hold many accounts.
 //!
-//! A row per account would be written again with every payment of its owner, and a copy of all
-//! accounts is too large for one write set. So a cut writes one row with the accounts that it has
-//! changed, and with as many more from a *sweep*, which goes round the address space. Once the
-//! sweep has gone a full lap since a row was written, later rows contain all accounts, and that row
-//! is deleted. This is a fuzzy checkpoint, as in ARIES (Mohan et al., 1992).
+//! The two simple layouts are too costly. One row per account would be rewritten with every payment
+//! of its owner, and a copy of all accounts is too large for one write set.
 //!
-//! A changed account costs 2 × 48 bytes, whatever the size of the state. Opening reads about twice
-//! the state, and the last mention of each account counts.
+//! So each cut appends a single row. It holds the accounts that the cut has changed. It also holds
+//! about as many other accounts, taken by a *sweep* that cycles through the address space. One full
+//! cycle is a *lap*. A lap after a row was written, the later rows contain all accounts, so that
+//! row is deleted. This is a fuzzy checkpoint, as in ARIES (Mohan et al., 1992).
+//!
+//! A changed account costs 2 × 48 bytes, whatever the size of the state. Loading reads about twice
+//! the size of the state, and uses the newest value of each account.
 //!
 //! | column | key | value |
 //! | --- | --- | --- |
-//! | `Account` | number of the row, u64 big endian | the [`Cursor`] after the row, and accounts as they were then; a deleted one is empty |
+//! | `Account` | the row's number, u64 big endian | the [`Cursor`] after the row, and accounts with their values at that time; a deleted account is empty |
 //!
-//! The meta record, which is part of the same write set, has the [`Extent`] of the log.
+//! The ledger's meta record is written in the same write set, and has the [`Extent`] of the log.
 
 use crate::account::Account;
 use crate::error::{LedgerError, read, wrong_key};
@@ -25,18 +26,21 @@ use smt_trie::Trie;
 use smt_types::{Address, Canonical};
 use std::collections::VecDeque;
 
-/// Accounts in each row of a state that is written as a whole.
+/// The number of accounts per row when a whole state is written at once.
 const PAGE_ACCOUNTS: usize = 1024;
 
-/// Least number of accounts that a cut sweeps. It bounds the number of rows in a quiet shard.
+/// The least number of accounts that a cut sweeps. Without it, a lap in a quiet shard would take
+/// very many cuts, and the log would have as many rows.
 const SWEEP_MIN: usize = 64;
 
 /// Longest row. No cut changes nearly so many accounts.
 const ROW_BYTES_MAX: usize = 1 << 30;
 
-/// A store has two places for the rows of accounts and objects. One is in use. A fetched state is
-/// written to the other, in as many write sets as it takes, and then one small set changes sides.
-/// So a crash leaves the old state or the new one.
+/// One of the two places in a store for the rows of accounts and objects.
+///
+/// One side is in use. A fetched state is written to the other, in as many write sets as it takes,
+/// and then one small write set switches sides. So a crash leaves either the old state or the new
+/// one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub(crate) enum Side {
     #[default]
@@ -70,10 +74,10 @@ struct Cursor {
 }
 
 impl Cursor {
-    /// Moves over at most `count` accounts of `trie`, but not beyond the end of the lap, and
-    /// returns them.
+    /// Returns the next `count` accounts of `trie`, and moves the cursor past them. Returns fewer
+    /// if the lap ends first.
     fn sweep(&mut self, trie: &Trie, count: usize) -> Vec<(Address, Account)> {
-        // The trie holds what `leaf_of` has made.
+        // Decoding cannot fail, because `leaf_of` has encoded every leaf of the trie.
         let read = |value: &[u8]| Account::from_bytes(value, value.len()).unwrap_or_default();
         let mut ahead = trie
             .current()
@@ -95,7 +99,7 @@ impl Cursor {
 /// The content of a row.
 type Row = (Cursor, Vec<(Address, Account)>);
 
-/// One lap over all accounts of `trie`.
+/// Returns the rows of one full lap over all accounts of `trie`.
 fn pages(trie: &Trie) -> impl Iterator<Item = Row> {
     let mut cursor = Cursor::default();
     std::iter::from_fn(move || {
@@ -104,7 +108,7 @@ fn pages(trie: &Trie) -> impl Iterator<Item = Row> {
     })
 }
 
-/// Where the rows are.
+/// The location of the log in the store: its side and its range of row numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Extent {
     pub(crate) side: Side,
@@ -115,7 +119,7 @@ pub(crate) struct Extent {
 }
 
 impl Extent {
-    /// That of [`Extent::bulk`] for this trie.
+    /// Returns the extent of the rows that [`Extent::bulk`] writes for this trie.
     pub(crate) fn whole(side: Side, trie: &Trie) -> Extent {
         Extent { side, first: 0, end: trie.len().div_ceil(PAGE_ACCOUNTS).max(1) as u64 }
     }
@@ -132,7 +136,7 @@ fn row_key(number: u64) -> Vec<u8> {
     number.to_be_bytes().to_vec()
 }
 
-/// What the store holds of the accounts.
+/// The in-memory summary of the account log in the store.
 #[derive(Clone, Debug)]
 pub(crate) struct Saved {
     pub(crate) extent: Extent,
@@ -141,7 +145,7 @@ pub(crate) struct Saved {
 }
 
 impl Saved {
-    /// What the store holds after [`Extent::bulk`].
+    /// Describes the log that [`Extent::bulk`] writes for this trie.
     pub(crate) fn whole(trie: &Trie) -> Saved {
         Saved {
             extent: Extent::whole(Side::default(), trie),
@@ -149,7 +153,8 @@ impl Saved {
         }
     }
 
-    /// Writes what a cut has changed; `trie` is the state after it.
+    /// Appends a row with a cut's `changed` accounts and the next part of the sweep, and deletes
+    /// the rows that are no longer needed. `trie` is the state after the cut.
     pub(crate) fn save(
         &mut self,
         changed: &[(Address, Account)],
@@ -161,8 +166,9 @@ impl Saved {
         }
         let Extent { side, first, end } = &mut self.extent;
         let mut cursor = self.cursors.back().copied().unwrap_or_default();
-        // With a slower sweep, accounts that come and go just ahead of the cursor could hold it up
-        // for ever.
+        // Sweep at least as many accounts as have changed. Otherwise, new accounts could appear
+        // ahead of the cursor faster than it moves. The lap would then never end, and no row would
+        // be deleted.
         let swept = cursor.sweep(trie, changed.len().max(SWEEP_MIN));
         writes.push(put(side.accounts(), row_key(*end), &(cursor, [changed, &swept].concat())));
         *end = end.saturating_add(1);
@@ -191,8 +197,8 @@ impl Saved {
         if !numbers.is_empty() {
             return Err(wrong_key("accounts"));
         }
-        // The sort is stable, so the last mention of an account comes first, and that is the one
-        // which stays.
+        // After reversing, the stable sort puts the newest value of each account first, and `dedup`
+        // keeps the first.
         accounts.reverse();
         accounts.sort_by_key(|(address, _)| *address);
         accounts.dedup_by_key(|(address, _)| *address);

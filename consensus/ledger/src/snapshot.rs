@@ -1,23 +1,24 @@
-//! A shard's whole state at one cut, for state sync. The receiver has to trust only the shard's
-//! committees.
+//! A *snapshot* is a shard's whole state at one cut, in the form in which state sync transfers it.
+//! The receiver need not trust the peers that send it, only the shard's committees. The table lists
+//! the parts of a snapshot, and how each is verified.
 //!
 //! | part | verified by |
 //! | --- | --- |
-//! | [`Opening`]: header, what S is the hash of, all channels | q signatures; S; the channels' two tries are built again |
-//! | [`Head`]: an opening, the history, the decision | the history's commitment in S; q commit votes |
-//! | [`StateChunk`] of accounts or objects | its own way to the root of its trie, see [`smt_trie::Span`]; rows by the hashes in their leaves |
-//! | [`Outbox`] and its [`Backlog`]: credits that another shard has still to get | the outbox's chain, backwards from its end |
+//! | [`Opening`]: the header, the parts of the state root, all channels | a quorum's signatures, the state root, and rebuilding the channels' two tries |
+//! | [`Head`]: an opening, the history, the decision | the history's commitment in the state root, and a quorum of commit votes |
+//! | [`StateChunk`] of accounts or objects | its own path to the root of its trie (see [`smt_trie::Span`]); object rows by the hashes in their leaves |
+//! | [`Outbox`] and its [`Backlog`]: credits that another shard has not consumed yet | the outbox's hash chain, backwards from its end |
 //!
 //! So each part is verified on arrival and may come from any peer. [`Coverage`] verifies chunks and
 //! knows what is missing, and [`Assembly`] also keeps their content and builds the ledger. Locks,
 //! votes and keys are not part of the state.
 //!
-//! Once a committee is known to have closed, only its closing header is accepted, because its old
-//! keys may have leaked since.
+//! A committee *closes* when a seat gets new keys. Once a committee is known to have closed, only
+//! its closing header is accepted, because its old keys may have leaked since.
 //!
 //! [`ShardLedger::hold`] keeps a cut readable while later ones are executed, until
-//! [`ShardLedger::release`]. That costs the rows that have been replaced since, and old versions of
-//! the tries ([`ShardLedger::held_bytes`]).
+//! [`ShardLedger::release`]. That costs the memory of the rows that have been replaced since, and
+//! of old versions of the tries ([`ShardLedger::held_bytes`]).
 
 mod assembly;
 mod chunk;
@@ -49,12 +50,13 @@ use crate::ShardLedger;
 /// Longest canonical [`Head`].
 pub const MAX_HEAD_BYTES: usize = MAX_MESSAGE_BYTES;
 
-/// A certified header opened: what its S is the hash of, and the channels to all other shards.
+/// A certified header, with the components of its state root and the shard's channels to all other
+/// shards.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Opening {
     /// The header.
     pub certified: CertifiedHeader,
-    /// What S is the hash of.
+    /// The parts whose hash is the header's state root.
     pub parts: StateParts,
     /// All channels, ascending by peer: the content of the outbox and cursor tries.
     pub links: LinkChanges,
@@ -63,11 +65,12 @@ pub struct Opening {
 /// The beginning of a snapshot: everything but accounts and objects.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Head {
-    /// The state's small parts.
+    /// The header and the small parts of the state.
     pub opening: Opening,
     /// The history accumulator.
     pub history: History,
-    /// The cut's decision: the next one extends the digest of its value.
+    /// The cut's decision. It is needed because the next cut refers to the digest of the decided
+    /// value.
     pub decision: Decision,
 }
 
@@ -78,11 +81,12 @@ pub enum SnapshotError {
     /// The header is not certified.
     #[error("the header is not certified")]
     Header(#[from] HeaderError),
-    /// The header names a committee that no known hand-over leads to. Its sender may be honest.
+    /// The header names a committee that no known hand-over leads to. The peer that sent it may
+    /// still be honest.
     #[error("the header of epoch {0} names a committee that no known hand-over leads to")]
     Unknown(Epoch),
-    /// The header is by a committee that has closed, and is not its last one. Its sender may be
-    /// honest.
+    /// The header is signed by a committee that has closed, and is not its closing header. The peer
+    /// that sent it may still be honest.
     #[error(
         "the committee that signed the state has closed with epoch {0}; only that state and later \
          ones are taken"
@@ -96,9 +100,9 @@ pub enum SnapshotError {
     /// A part is not what the header commits to.
     #[error("the {part} of the snapshot are {got}, its header commits to {want}")]
     Part {
-        /// Which.
+        /// The name of the part.
         part: &'static str,
-        /// Its hash.
+        /// The hash of the part as it was received.
         got: Digest,
         /// The hash committed to.
         want: Digest,
@@ -106,28 +110,28 @@ pub enum SnapshotError {
     /// The decision is not of this cut, or not signed by a quorum.
     #[error("the decision is not that of the header's cut")]
     Decision,
-    /// Credits that do not lead to the outbox they are said to be of.
+    /// The credits do not belong to the outbox that they were sent for.
     #[error("the credits to shard {0} are not those of its outbox")]
     Outbox(ShardAddress),
-    /// Bytes that are no chunk.
+    /// The bytes do not decode to a chunk.
     #[error("malformed chunk")]
     Malformed(#[from] smt_trie::ChunkDecodeError),
-    /// A chunk that is not of this state.
+    /// A chunk does not belong to this state.
     #[error("a chunk is not of the state that the header commits to")]
     Chunk(#[from] smt_trie::ChunkError),
-    /// A chunk of another key range than the one asked for.
+    /// A chunk covers a different key range than the one requested.
     #[error("a chunk does not cover the range that was asked for")]
     Position,
-    /// A leaf that is no account.
+    /// A leaf of the account trie is not a valid account.
     #[error("the snapshot's trie holds something that is no account")]
     Leaf,
-    /// Rows that are not those of their chunk's leaves.
+    /// A chunk's rows do not match the hashes in its leaves.
     #[error("the rows of a chunk are not those that the header commits to")]
     Rows,
     /// Not all chunks are there.
     #[error("accounts or objects are missing from the snapshot")]
     Incomplete,
-    /// They make no ledger.
+    /// The verified parts do not form a valid ledger.
     #[error("the snapshot makes no ledger")]
     Ledger(#[from] crate::LedgerError),
 }
@@ -136,7 +140,8 @@ fn same(part: &'static str, got: Digest, want: Digest) -> Result<(), SnapshotErr
     if got == want { Ok(()) } else { Err(SnapshotError::Part { part, got, want }) }
 }
 
-/// Checks a header under the committee of its epoch.
+/// Verifies a header's signatures against the committee of its epoch. If that committee has closed,
+/// only its closing header is accepted.
 fn verify_header(
     certified: &CertifiedHeader,
     succession: &Succession,
@@ -156,8 +161,10 @@ fn verify_header(
 }
 
 impl Opening {
-    /// Checks the header's signatures and that everything is what it commits to. Cost: q double
-    /// signatures, and the hashes of two tries over the channels.
+    /// Verifies the header's signatures, and that the header commits to the parts and channels.
+    ///
+    /// Cost: verifying both signatures of each member of a quorum, and hashing two tries over the
+    /// channels.
     ///
     /// # Errors
     /// [`SnapshotError`] naming the first fault.
@@ -174,7 +181,8 @@ impl Opening {
         self.check()
     }
 
-    /// Checks that everything is what the header commits to, but not who has signed the header.
+    /// Checks that the header commits to the parts and channels. It does not verify the header's
+    /// signatures.
     ///
     /// # Errors
     /// [`SnapshotError`] naming the first fault.
@@ -197,7 +205,7 @@ impl Opening {
 }
 
 impl Head {
-    /// As [`Opening::verify`], and the history and decision too.
+    /// Verifies the opening as [`Opening::verify`] does, and then the history and the decision.
     ///
     /// # Errors
     /// [`SnapshotError`] naming the first fault.

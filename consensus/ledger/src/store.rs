@@ -28,9 +28,10 @@ use std::collections::BTreeMap;
 /// Key of the one record in the meta column.
 const META_KEY: &[u8] = b"cut";
 
-/// Longest meta record: shard 5 B, limits 37 B, fee account 33 B, epoch 8 B, history 8 B and at
-/// most 48 hashes, at most 9 levels of two entries of 40 B, and their count; what is saved of the
-/// accounts, 17 B; the rules, 2 B; the end of the log, 40 B.
+/// The longest meta record, in bytes. The terms are, in order: the shard (5), the limits (37), the
+/// fee account (33), the epoch (8), the history (8 and up to 48 hashes), the per-level sums (a
+/// count of 4, and up to 9 levels of two 40-byte entries), the extent of the account log (17), the
+/// rules (2), and the end of the log (40).
 const META_BYTES_MAX: usize = 5 + 37 + 33 + 8 + 8 + 48 * 32 + 4 + 9 * 2 * 40 + 17 + 2 + 40;
 
 #[derive(BorshSerialize, BorshDeserialize)]
@@ -67,10 +68,10 @@ pub(crate) fn link_write(peer: ShardAddress, link: &Link) -> Write {
     put(Column::Link, peer_key(peer), link)
 }
 
-/// The stored accounts of `shard`, ascending by address.
+/// Reads the stored accounts of `shard`, ascending by address.
 ///
 /// # Errors
-/// [`LedgerError`] for an empty store, another shard's, and damaged records.
+/// [`LedgerError`] if the store is empty, belongs to another shard, or has damaged records.
 pub fn accounts(
     shard: ShardAddress,
     reader: &dyn Reader,

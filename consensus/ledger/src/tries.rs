@@ -1,12 +1,13 @@
-//! Builds a large trie with little memory beside it.
+//! Builds a large trie with little temporary memory.
 
 use smt_trie::{Key, Leaf, Settings, Trie, UpdateError};
 
-/// Leaves that are entered at a time. A trie keeps working memory for its largest batch, some
-/// hundred bytes a leaf.
+/// The number of leaves that are inserted in one batch. A trie keeps working memory for its largest
+/// batch, a few hundred bytes per leaf.
 const SLICE_LEAVES: usize = 1 << 16;
 
-/// As [`Trie::build`], but a key that comes twice may go unnoticed.
+/// Builds a trie like [`Trie::build`], but in batches. Unlike that function, it may not notice a
+/// duplicate key.
 pub(crate) fn build_trie<V: AsRef<[u8]> + Sync>(
     settings: Settings,
     leaves: impl Iterator<Item = (Key, Leaf<V>)>,

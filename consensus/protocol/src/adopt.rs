@@ -1,9 +1,10 @@
-//! The rows by which a store takes up the state of a later cut, beside those of the ledger.
+//! The rows that a replica writes, in addition to the ledger's, when it adopts the state of a later
+//! cut from its peers (state sync).
 //!
-//! A replica goes on from a cut that it has not executed with the decision (the next value extends
-//! its digest), the header, and what its outboxes still have to deliver. Live batches, votes and
-//! everything else that it has signed stay as they are in its own store: none of that is ever taken
-//! from others. [`Replica::recover`] does the rest, as after any start.
+//! To continue from a cut that it has not executed, a replica needs the cut's decision (the next
+//! value extends its digest), the header, and the credits that its outboxes still have to deliver.
+//! Its batches, its votes and everything else that it has signed stay unchanged in its own store,
+//! and are never taken from peers. [`Replica::recover`] does the rest, as after any start.
 //!
 //! [`Replica::recover`]: crate::Replica::recover
 
@@ -13,8 +14,8 @@ use smt_types::cut::Decision;
 use smt_types::header::CertifiedHeader;
 use smt_types::{Epoch, ReplicaIndex, ShardAddress};
 
-/// Rows for the cut of `decision`, whose header is `certified`, in the store of replica `me`, whose
-/// newest cut is that of `before`.
+/// Returns the writes that make `decision`, with the header `certified`, the newest cut in the
+/// store of replica `me`. `before` is the epoch of the store's newest cut so far.
 #[must_use]
 pub fn cut(
     me: ReplicaIndex,
@@ -32,14 +33,18 @@ pub fn cut(
         stored::put_gap(before, epoch),
         stored::put_fetched_position(decision.value.log.end.position),
     ];
-    // Of itself a replica remembers only what it has cast from this store.
+    // Leave out this replica's own vote. A store must contain only those of our votes that were
+    // cast while running on that store, and this vote came from peers.
     let others = decision.commits.votes().filter(|vote| vote.replica != me);
     writes.extend(others.map(|vote| stored::put(Column::Seen, vec![vote.replica.0], &vote)));
     writes
 }
 
-/// Rows for the outbox to `destination`, which has consumed `consumed` of its credits. `shown_by`:
-/// the newest header up to the state's epoch that lists this outbox, if it is known.
+/// Returns the writes that set up the outbox to the shard `destination`. `consumed` is the number
+/// of the outbox's credits that the destination has consumed.
+///
+/// A header mentions an outbox only when the outbox has changed. `shown_by` is the newest header,
+/// up to the adopted epoch, that mentions this outbox, if such a header is known.
 #[must_use]
 pub fn outbox(
     destination: ShardAddress,
@@ -52,8 +57,9 @@ pub fn outbox(
         key.clone(),
         &RemoteShard { consumed, ..RemoteShard::default() },
     )];
-    // The first row forgets that shard's headers, without which its stored credits cannot be passed
-    // on to peers. So they are fetched again.
+    // The write above makes this replica forget the destination's headers. Without those headers,
+    // it cannot serve peers the credits that it has received from that shard. So delete the row
+    // that records how far those credits are stored, and they will be fetched again.
     writes.push(stored::delete(Column::InboxTip, key.clone()));
     if let Some(certified) = shown_by {
         let (shard, epoch) = (certified.header.shard, certified.header.epoch);

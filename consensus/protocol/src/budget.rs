@@ -1,48 +1,52 @@
-//! A shard's budget for objects: one bucket of fuel and one of bytes (protocol.md 9.7).
+//! A shard's budget for running objects: two token buckets, one of fuel and one of bytes
+//! (protocol.md 9.7).
 //!
-//! The log's time fills both at the rates of its [`Budgets`], up to one second's worth. An item
-//! runs only while neither is empty, and may overdraw them. So in t seconds of the log, items use
-//! at most the budget of t + 1 seconds and one more call.
+//! The log consists of *entries*, and each entry lists *items*: operations, deliveries of messages
+//! and due calls. As the log's time advances, both buckets refill at the rates in [`Budgets`], up
+//! to one second's worth. An item runs only while neither bucket is empty, and may overdraw them.
+//! So in t seconds of the log, items use at most the budget of t + 1 seconds plus one call.
 //!
-//! Amounts are compared as the time in which their bucket regains them, in nanoseconds. That gives
-//! fuel and bytes a common measure.
+//! To give fuel and bytes a common measure, an amount is expressed as the time that its bucket
+//! needs to regain it, in nanoseconds.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::gas::BYTE_GAS;
 use smt_types::log::{Entry, Item, UPGRADE_STEP};
 use smt_types::{Address, Budgets, LaneId};
 
-/// What a full bucket holds.
+/// The capacity of a bucket, as refill time in nanoseconds.
 const FULL_NS: u64 = 1_000_000_000;
 
-/// Once the items of an entry have used so much fuel, the rest of them do not run. This keeps each
-/// entry short, however full the buckets are.
+/// The fuel limit of one entry. Once its items have used this much, the remaining ones do not run.
+/// This keeps each entry short, however full the buckets are.
 pub const ENTRY_FUEL: u64 = 10_000_000;
 
-/// Bytes of an entry beside its items: its header, a vote, and the rows that every entry changes.
+/// The bytes charged for an entry apart from its items. They cover its header, a vote, and the rows
+/// that every entry changes.
 pub const ENTRY_BYTES: u64 = 512;
 
-/// Bytes of an item beside an operation's arguments.
+/// The bytes charged for an item, in addition to an operation's arguments.
 pub const ITEM_BYTES: u64 = 256;
 
-/// Bytes by which entries may overdraw their bucket and still get votes.
+/// The number of bytes by which entries may overdraw the byte bucket and still get votes.
 pub const OVERDRAFT_BYTES: u64 = 8 << 20;
 
-/// Bytes that entries in no cut may have used. Replicas keep them in memory, so beyond this the log
-/// waits for a cut.
+/// The most bytes that entries may use before a cut includes them. Replicas keep such entries in
+/// memory, so beyond this limit the log waits for a cut.
 pub const UNCUT_BYTES_MAX: u64 = 128 << 20;
 
-/// Fuel and bytes.
+/// An amount of the two budgeted resources, fuel and bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Cost {
-    /// Fuel.
+    /// The fuel, which measures computation.
     pub fuel: u64,
     /// Bytes that replicas store or keep in memory.
     pub bytes: u64,
 }
 
 impl Cost {
-    /// What an item costs even if it does nothing: it is stored with its entry.
+    /// Returns the cost of storing an item with its entry, which is charged even if the item does
+    /// nothing.
     #[must_use]
     pub fn of_listing(item: &Item) -> Cost {
         let arguments = item.signed().map_or(0, |signed| signed.operation.arguments.len());
@@ -52,13 +56,13 @@ impl Cost {
         }
     }
 
-    /// What it costs on a network with prices.
+    /// Converts this cost to gas, which is what a network with prices charges for.
     #[must_use]
     pub fn gas(self) -> u64 {
         self.bytes.saturating_mul(BYTE_GAS).saturating_add(self.fuel)
     }
 
-    /// The time in which both buckets regain it.
+    /// Returns the time that both buckets need to regain this cost, in nanoseconds.
     #[must_use]
     pub fn time_ns(self, budgets: &Budgets) -> u64 {
         time_ns(self.fuel, budgets.fuel_per_second)
@@ -66,13 +70,15 @@ impl Cost {
     }
 }
 
-/// A party among which the sequencer divides the budget (protocol.md 9.8). One with an address
-/// weighs as much as that has units of storage.
+/// One of the parties among which the sequencer divides the budget (protocol.md 9.8). The weight of
+/// a share with an address is the number of storage units that the address holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Share {
     /// The deliveries of messages. They weigh as much as all shares with an address together.
     Deliveries,
-    /// The empty operations of confirmed reads. They weigh a quarter of that.
+    /// The empty operations of confirmed reads. A confirmed read puts such an operation into the
+    /// log to make sure that its replica is up to date. This share weighs a quarter as much as the
+    /// deliveries.
     Confirmations,
     /// The operations that a key pays for.
     Caller(Address),
@@ -88,7 +94,8 @@ pub enum Share {
 }
 
 impl Share {
-    /// The share of an item. `of_lane` knows those of operations.
+    /// Returns the share that an item is charged to. For an operation, `of_lane` looks it up by the
+    /// operation's lane.
     pub fn of(item: &Item, has_prices: bool, of_lane: impl FnOnce(&LaneId) -> Share) -> Share {
         match *item {
             Item::Operation(ref signed) => of_lane(&signed.operation.lane_id()),
@@ -99,7 +106,7 @@ impl Share {
         }
     }
 
-    /// The key or object whose storage is its weight.
+    /// Returns the key or object whose storage quota determines this share's weight.
     pub(crate) fn holder(&self) -> Option<&Address> {
         match self {
             Share::Deliveries | Share::Confirmations => None,
@@ -112,33 +119,34 @@ impl Share {
     }
 }
 
-/// What an item of an entry has used.
+/// The resources that one item of an entry has used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Used {
-    /// The share that it belonged to when it began.
+    /// The share that the item belonged to when it started.
     pub share: Share,
-    /// Its fuel and bytes.
+    /// The fuel and bytes that the item has used.
     pub cost: Cost,
-    /// Whether it has changed anything.
+    /// Whether the item has changed anything.
     pub has_run: bool,
-    /// The gas that it has taken from balances.
+    /// The gas that the item has taken from balances.
     pub gas: u64,
 }
 
-/// The buckets after an entry. The default is that of genesis: both are full.
+/// The state of both buckets after an entry. The default is the state at genesis, when both are
+/// full.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Budget {
-    /// The log's time, microseconds since 1970.
+    /// The log's time, in microseconds since 1970.
     pub time_us: u64,
     /// How long each bucket needs to be full again.
     fuel_ns: u64,
     bytes_ns: u64,
-    /// What all entries have used.
+    /// The total cost of all entries so far.
     pub total: Cost,
 }
 
 impl Budget {
-    /// The buckets at a later time. An earlier one changes nothing.
+    /// Returns the buckets as refilled up to `time_us`. A time in the past changes nothing.
     #[must_use]
     pub fn at(self, time_us: u64) -> Budget {
         let passed_ns = time_us.saturating_sub(self.time_us).saturating_mul(1_000);
@@ -147,7 +155,7 @@ impl Budget {
         Budget { time_us: time_us.max(self.time_us), fuel_ns, bytes_ns, ..self }
     }
 
-    /// Takes from the buckets.
+    /// Takes a cost out of the buckets, which may overdraw them.
     pub fn spend(&mut self, Cost { fuel, bytes }: Cost, budgets: &Budgets) {
         self.fuel_ns = self.fuel_ns.saturating_add(time_ns(fuel, budgets.fuel_per_second));
         self.bytes_ns = self.bytes_ns.saturating_add(time_ns(bytes, budgets.bytes_per_second));
@@ -157,13 +165,14 @@ impl Budget {
         };
     }
 
-    /// What the lower bucket holds; 0 if it is empty or overdrawn.
+    /// Returns the level of the emptier bucket, or 0 if that bucket is empty or overdrawn.
     #[must_use]
     pub fn level_ns(&self) -> u64 {
         FULL_NS.saturating_sub(self.fuel_ns.max(self.bytes_ns))
     }
 
-    /// How much of each bucket is taken. More than its rate means that it is overdrawn.
+    /// Returns how much is missing from each bucket. A full bucket holds one second's worth, so a
+    /// bucket that lacks more than that is overdrawn.
     #[must_use]
     pub fn taken(&self, budgets: &Budgets) -> Cost {
         Cost {
@@ -172,8 +181,8 @@ impl Budget {
         }
     }
 
-    /// Whether the next `entries` would overdraw the byte bucket too far at the stamp of the last
-    /// one, even if none of their items runs.
+    /// Returns whether merely storing the next `entries`, without running any item, would overdraw
+    /// the byte bucket by more than `OVERDRAFT_BYTES` at the time of the last entry.
     pub fn is_overdrawn_by<'a>(
         mut self,
         entries: impl Iterator<Item = &'a Entry>,
@@ -195,7 +204,7 @@ fn time_ns(amount: u64, per_second: u64) -> u64 {
     scale(amount, FULL_NS, per_second)
 }
 
-/// `value` × `times` / `per`, rounded up.
+/// Returns `value` × `times` / `per`, rounded up.
 pub(crate) fn scale(value: u64, times: u64, per: u64) -> u64 {
     let scaled = u128::from(value).saturating_mul(times.into()).div_ceil(per.max(1).into());
     u64::try_from(scaled).unwrap_or(u64::MAX)

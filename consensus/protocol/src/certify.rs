@@ -1,16 +1,27 @@
-//! Payments on their way from `received` to `final` (protocol.md 3).
+//! Takes payments from `received` to `final` (protocol.md 3).
 //!
-//! | file | holds |
+//! A gateway sends a batch of payments, and each replica votes with one bit per payment. A payment
+//! with a quorum (q) of votes is *certified*. Replicas then apply it and sign an *applied record*,
+//! and q such records make it *final*.
+//!
+//! - A *slot* is one sequence number (seq) of one payer. A voter *locks* the slot of each payment
+//!   that it accepts, and accepts no other payment there.
+//! - A cut *passes* a slot when it moves the payer's next seq beyond it, either with a payment or
+//!   by declaring the slot *void*. Until then the slot is *open*.
+//! - A batch is *live* while it is in memory. The *window* is the bounded set of live batches
+//!   through which a replica votes and applies payments. A live batch outside it is a *guest*.
+//!
+//! | file | contains |
 //! | --- | --- |
-//! | [`pool`] | the gateway's queue |
-//! | [`gateway`] | admission, making batches, sending them again |
-//! | [`thrifty`] | asking one voter of a triad alone |
-//! | [`voter`] | the answer to a batch |
-//! | [`locks`] | locks that get no certificate: they sleep on disk, or their payments are batched again |
-//! | [`settle`] | certificates, applying, applied records, finality |
-//! | [`contest`] | slots at which a payer signed two payments; the cut decides them ([`crate::epoch`]) |
-//! | [`forget`] | when a batch leaves the window, guests, and rebuilding the window at a start |
-//! | [`closed`] | what is left of batches when their committee has closed |
+//! | [`mempool`] | the payments that wait at the gateway |
+//! | [`gateway`] | admission, making batches, retransmitting them |
+//! | [`thrifty`] | requesting a vote from only one voter of a triad |
+//! | [`voter`] | receiving a batch and voting on it |
+//! | [`locks`] | locks that get no certificate: they move to disk, or their payments are batched again |
+//! | [`settle`] | certificates, applying payments, applied records, finality |
+//! | [`contest`] | slots at which a payer has signed two payments; the cut decides them ([`crate::epoch`]) |
+//! | [`forget`] | evicting batches from the window, guests, and rebuilding the window at a start |
+//! | [`closed`] | the batches of a committee that has closed |
 //!
 //! Every vote, applied record and batch is written with `sync` in the step that sends it.
 
@@ -19,7 +30,7 @@ pub(crate) mod contest;
 pub(crate) mod forget;
 pub(crate) mod gateway;
 pub(crate) mod locks;
-pub(crate) mod pool;
+pub(crate) mod mempool;
 pub(crate) mod settle;
 pub(crate) mod thrifty;
 pub(crate) mod voter;
@@ -39,77 +50,83 @@ use smt_types::{
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-/// How often the wait doubles before a payment that has missed its quorum is batched again.
+/// The most times that the retry delay doubles for a payment that keeps missing its quorum.
 const RETRY_DOUBLINGS: u32 = 6;
 
-/// Where a payment is: (header digest, index).
+/// The position of a payment: the digest of its batch's header, and its index in that batch.
 pub(crate) type Position = (Digest, u16);
 
 /// Why a batch is in memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Place {
-    /// It has one of its gateway's places in the window. Payments are voted on and applied only
-    /// through such batches, so a report fits.
+    /// The batch occupies one of its gateway's places in the window. Payments are voted on and
+    /// applied only through such batches, which bounds the size of a report.
     Window,
-    /// It has found no place, and is here only so that the cut of this epoch can be checked and
-    /// executed.
+    /// The batch has no place in the window. It is in memory only so that the cut of this epoch can
+    /// be verified and executed.
     Guest(Epoch),
 }
 
-/// Whether the cut under way names a batch.
+/// Whether the cut in progress needs a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Need {
     None,
-    /// A report or a proposal does, which proves nothing.
+    /// A report or a proposal names the batch. That proves nothing, because its signer may be
+    /// Byzantine.
     Claimed,
-    /// The decided value does.
+    /// The decided value of the cut names the batch.
     Decided,
 }
 
-/// A *live* batch: one that is in memory.
+/// A live batch, with its votes and progress. Each bitmap has one bit per payment of the batch.
 #[derive(Clone, Debug)]
 pub(crate) struct BatchState {
     pub(crate) batch: Batch,
     pub(crate) place: Place,
-    /// Ids and slots of the payments, computed once.
+    /// The ids and slots of the payments, computed once.
     pub(crate) ids: Vec<PaymentId>,
     pub(crate) slots: Vec<Slot>,
-    /// Votes seen, own included.
+    /// The first vote received from each replica, including our own.
     pub(crate) votes: BTreeMap<ReplicaIndex, VotePart>,
-    /// Certificates that prove bits which `votes` do not, and all these bits: some voter sent
+    /// Extra certificates, for payments that the votes in `votes` do not suffice to certify.
+    /// `proved` has the bits of those payments. Such certificates exist only if a voter has sent
     /// different votes to different replicas.
     pub(crate) proofs: Vec<Certificate>,
     pub(crate) proved: Bitmap,
-    /// Bits with q votes, or in a decided cut.
+    /// The payments that have q votes or are in a decided cut.
     pub(crate) certified: Bitmap,
-    /// Bits in decided cuts, and the newest of these.
+    /// The payments that are in decided cuts, and the epoch of the newest such cut.
     pub(crate) decided: Bitmap,
     pub(crate) decided_at: Epoch,
-    /// Bits whose slots the newest cut has passed, with these payments or others.
+    /// The payments whose slots a cut has passed. The cut may have included this payment, included
+    /// a conflicting one, or voided the slot.
     pub(crate) passed: Bitmap,
-    /// The largest applied record seen of each replica, own included.
+    /// The applied record with the most bits from each replica, including our own.
     pub(crate) applied: BTreeMap<ReplicaIndex, Applied>,
-    /// Bits whose payments are applied here, by whichever batch.
+    /// The payments that this replica has applied, through this batch or another.
     pub(crate) applied_here: Bitmap,
-    /// Bits with q applied records.
+    /// The payments that have q applied records.
     pub(crate) finals: Bitmap,
-    /// Bits that this replica has accepted. Their slots are locked.
+    /// The payments that this replica has voted for. Their slots are locked.
     pub(crate) locked: Bitmap,
-    /// This replica has voted, or never will: the batch is a guest, or another one has its number.
+    /// Whether this replica has voted on the batch or never will. It never votes on a guest, nor on
+    /// a batch whose gateway has already used the same number for another batch.
     pub(crate) voted: bool,
-    /// Certified bits that have been sent out from here.
+    /// The certified payments that this replica has already announced to its peers.
     pub(crate) sent: Bitmap,
-    /// Uncertified payments are back in the queue.
+    /// Whether the uncertified payments have been returned to the mempool for a retry.
     pub(crate) returned: bool,
-    /// When it was taken in.
+    /// When the batch became live.
     pub(crate) since: u64,
-    /// When it was first sent, if it is ours.
+    /// When the batch was first sent, if this replica is its gateway.
     pub(crate) opened_at: u64,
-    /// If it is ours: who was not asked to vote on it.
+    /// The replica that was not asked to vote, if this replica is the gateway and has asked only
+    /// one voter.
     pub(crate) spared: Option<thrifty::Spared>,
-    /// How often it was sent again.
+    /// How often the batch has been retransmitted.
     pub(crate) resent: u32,
-    /// When its gateway was last sent the certificates that are the reason for refusals.
+    /// When we last sent the gateway the certificates of the payments that we refused as already
+    /// certified.
     pub(crate) reasons_at: u64,
 }
 
@@ -147,31 +164,33 @@ impl BatchState {
         self.batch.header.count
     }
 
-    /// Whether some of `bits`, applied by another replica, are neither certified nor applied here.
+    /// Returns whether `bits`, which another replica has applied, include a payment that is neither
+    /// certified nor applied here.
     pub(crate) fn lacks(&self, bits: &Bitmap) -> bool {
         !bits.without(&self.certified).without(&self.applied_here).is_empty()
     }
 
-    /// The certified bits whose payments are applied here. No report lists a guest, so of its
-    /// payments only those in cuts count.
+    /// Returns the certified payments that this replica has applied. If the batch is a guest, a
+    /// payment counts only once a cut has passed its slot, because our reports never list a guest's
+    /// payments.
     pub(crate) fn applied_bits(&self) -> Bitmap {
         let bits = self.certified.both(&self.applied_here);
         if self.place == Place::Window { bits } else { bits.both(&self.passed) }
     }
 
-    /// The payment at `index`, with its hashes.
+    /// Returns the payment at `index` with its id and slot, in the form that the ledger takes.
     pub(crate) fn known(&self, index: u16) -> Option<Known<'_>> {
         let (signed, id, slot) = self.item(index)?;
         Some(Known { slot, id, payment: &signed.payment })
     }
 
-    /// Payment, id and slot at `index`.
+    /// Returns the signed payment at `index`, with its id and slot.
     pub(crate) fn item(&self, index: u16) -> Option<(&SignedPayment, PaymentId, Slot)> {
         let index = usize::from(index);
         Some((self.batch.payments.get(index)?, *self.ids.get(index)?, *self.slots.get(index)?))
     }
 
-    /// Loads the slots and accounts of its payments into the processor's cache.
+    /// Loads the slots and accounts of the batch's payments into the processor's cache.
     pub(crate) fn prefetch(&self, slots: &Table<Slot, SlotState>, ledger: &dyn Ledger) {
         slots.prefetch_values(&self.slots, SlotState::touch);
         let both = self.slots.iter().zip(self.batch.payments.iter());
@@ -180,36 +199,39 @@ impl BatchState {
         ledger.prefetch(accounts.as_flattened());
     }
 
-    /// A replica's vote on this batch as a record of its own.
+    /// Expands a replica's `part` into a complete vote on this batch.
     pub(crate) fn vote_of(&self, digest: Digest, part: &VotePart) -> Vote {
         let header = &self.batch.header;
         part.on(header.committee, header.gateway, header.number, digest)
     }
 }
 
-/// What is known of a slot that a live batch names.
+/// The state of a slot for which a live batch has a payment.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SlotState {
     /// The payment this replica has voted for.
     pub(crate) lock: Option<PaymentId>,
-    /// The payment that has a certificate in the window or is in a cut, and where.
+    /// The payment that is certified in the window or included in a cut, and its position.
     pub(crate) certified: Option<PaymentId>,
     pub(crate) certified_at: Option<Position>,
-    /// The payment applied here.
+    /// The payment that this replica has applied.
     pub(crate) applied: Option<PaymentId>,
-    /// Its payee has been credited, here or by a cut.
+    /// Whether the payee of the applied payment has been credited, on finality or by a cut.
     pub(crate) credited: bool,
-    /// A cut has passed the slot without a payment.
+    /// Whether a cut has passed the slot without a payment.
     pub(crate) void: bool,
-    /// Two different payments are certified: beyond the fault bound. Nothing is voted or applied
-    /// here any more.
+    /// Whether two different payments are certified at this slot. That happens only with more
+    /// faulty replicas than the committee tolerates. This replica then neither votes for nor
+    /// applies a payment at the slot.
     pub(crate) forked: bool,
-    /// Every payment at this slot in a live batch: (payment, batch, index), ascending. Mostly one.
+    /// Every occurrence of this slot in a live batch, as (payment, batch, index) in ascending
+    /// order. Usually there is just one.
     pub(crate) positions: SmallVec<[(PaymentId, Digest, u16); 1]>,
 }
 
 impl SlotState {
-    /// Reads all parts, for [`Table::prefetch_values`].
+    /// Reads fields from all over the struct, so that [`Table::prefetch_values`] loads it into the
+    /// cache. The result has no meaning.
     pub(crate) fn touch(&self) -> bool {
         self.lock.is_some()
             ^ self.certified.is_some()
@@ -223,28 +245,29 @@ impl SlotState {
         }
     }
 
-    /// Whether batches name different payments for this slot.
+    /// Returns whether the live batches and our lock name more than one payment for this slot.
     pub(crate) fn is_contested(&self) -> bool {
         let mut ids = self.positions.iter().map(|(id, _, _)| *id).chain(self.lock);
         ids.next().is_some_and(|first| ids.any(|id| id != first))
     }
 }
 
-/// Batches and payments of one gateway in the window.
+/// How many batches and payments one gateway has in the window.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Load {
     pub(crate) batches: usize,
     pub(crate) payments: usize,
 }
 
-/// A batch that was live when its committee closed.
+/// A batch that was live when its committee handed the shard over to the next one.
 #[derive(Clone, Debug)]
 pub(crate) struct ClosedBatch {
     gateway: ReplicaIndex,
     number: BatchNumber,
-    /// Its payments whose slots cuts have passed.
+    /// The batch's payments whose slots cuts have passed.
     passed: Bitmap,
-    /// Some of these have an applied record here, and fewer than q.
+    /// Whether a receipt is incomplete: for some payment in `passed`, this replica has at least one
+    /// applied record, but fewer than q.
     lacks_receipts: bool,
 }
 
@@ -253,56 +276,64 @@ pub(crate) struct ClosedBatch {
 pub(crate) struct Certify {
     pub(crate) batches: BTreeMap<Digest, BatchState>,
     pub(crate) slots: Table<Slot, SlotState>,
-    /// (gateway, number) → header digest, for live batches.
+    /// The header digest of each live batch, by gateway and batch number.
     pub(crate) numbers: BTreeMap<(ReplicaIndex, BatchNumber), Digest>,
-    /// What each gateway has in the window.
+    /// How much of the window each gateway occupies.
     pub(crate) load: BTreeMap<ReplicaIndex, Load>,
-    /// Batches of closed committees, for some epochs.
+    /// The batches of closed committees, which are kept for some epochs.
     pub(crate) closed: BTreeMap<Digest, ClosedBatch>,
-    /// Payments in cuts.
+    /// The index of the payments that are in cuts.
     pub(crate) index: Index,
-    /// The next number of our own.
+    /// The number of this replica's next batch.
     pub(crate) next_number: BatchNumber,
-    /// The gateway's queue.
-    pub(crate) pool: pool::Pool,
-    /// When the next batches are made.
+    /// The payments that wait at this gateway.
+    pub(crate) mempool: mempool::Mempool,
+    /// When the timer that makes the next batches is due, if it is armed.
     pub(crate) flush_at: Option<u64>,
-    /// How long a quorum takes to answer a batch of ours, smoothed.
+    /// A moving average of the time that a quorum takes to answer one of our batches.
     pub(crate) answer_us: u64,
-    /// The voter whose answer last completed a certificate of ours. `None` once a voter was late or
-    /// has refused a payment.
+    /// The voter whose vote last completed one of our certificates. It is reset to `None` when a
+    /// voter is late or refuses a payment.
     pub(crate) fastest: Option<ReplicaIndex>,
-    /// Payers whose next payment is certified and was not funded here when last looked at.
+    /// The payers whose next payment is certified, but lacked funds when this replica last tried to
+    /// apply it.
     pub(crate) unfunded: BTreeSet<Address>,
-    /// Payers whose next certified payment may be applicable.
+    /// The payers whose next certified payment this replica should try to apply, because it may
+    /// have become applicable.
     pub(crate) work: VecDeque<Address>,
-    /// Batches whose applied bits may have grown.
+    /// The batches for which this replica may have to sign a new applied record.
     pub(crate) dirty: BTreeSet<Digest>,
-    /// The lowest epoch for which this replica has signed no report: its applied records name it.
+    /// The lowest epoch for which this replica has signed no report. Its applied records carry this
+    /// epoch.
     pub(crate) open_epoch: Epoch,
-    /// Slots with two known payments. Peers have been sent both.
+    /// The slots with two known payments. Both payments have been sent to the peers.
     pub(crate) contested: BTreeSet<Slot>,
-    /// Payments of such slots that are known from outside batches, at most two a slot.
+    /// The payments for contested slots that this replica has learned outside of batches, at most
+    /// two per slot.
     pub(crate) rivals: BTreeMap<Slot, Vec<SignedPayment>>,
-    /// Contested slots that own reports for the next cut list: no votes and nothing applied there
-    /// until then.
+    /// The contested slots that our reports for the next cut list. This replica neither votes nor
+    /// applies at them until it has executed that cut.
     pub(crate) frozen: BTreeSet<Slot>,
-    /// Payers with locks that have got no certificate in time.
+    /// The payers with locks that have not got a certificate in time.
     pub(crate) locks: locks::Locks,
     /// Batches that a cut has listed (for a planted bug only).
     pub(crate) listed: BTreeSet<Digest>,
 }
 
 impl Certify {
-    /// The payer's next certified payment may be applicable.
-    pub(crate) fn look_at(&mut self, payer: Address) {
+    /// Queues a payer whose next certified payment may have become applicable.
+    pub(crate) fn queue_for_apply(&mut self, payer: Address) {
         if self.work.back() != Some(&payer) {
             self.work.push_back(payer);
         }
     }
 
-    /// Whether others have applied payments of a batch that are neither certified nor applied here,
-    /// or a lock in it waits for its certificate.
+    /// Returns whether this replica should fetch a batch or its certificate. It should in three
+    /// cases:
+    ///
+    /// - It does not have the batch.
+    /// - Peers have applied payments of the batch that are neither certified nor applied here.
+    /// - It has locked a payment of the batch that is not certified yet.
     pub(crate) fn lacks(&self, reader: &dyn Reader, digest: &Digest) -> bool {
         let Some(state) = self.batches.get(digest) else {
             return !stored::has_batch(reader, digest);
@@ -311,7 +342,7 @@ impl Certify {
             || !state.locked.is_subset(&state.certified)
     }
 
-    /// A batch in the window and an index where `id` is certified.
+    /// Returns a position in the window at which payment `id` is certified.
     pub(crate) fn certified_position(&self, slot: &Slot, id: &PaymentId) -> Option<Position> {
         let entry = self.slots.get(slot)?;
         let newest = entry.certified_at.filter(|(digest, _)| {
@@ -328,7 +359,7 @@ impl Certify {
         })
     }
 
-    /// Whether a payment has q applied records, by whichever batch.
+    /// Returns whether a payment has q applied records in any live batch.
     pub(crate) fn is_final(&self, slot: &Slot, id: &PaymentId) -> bool {
         self.slots.get(slot).is_some_and(|entry| {
             entry.positions.iter().any(|(other, digest, index)| {
@@ -338,8 +369,8 @@ impl Certify {
         })
     }
 
-    /// Notes that the slot's payment `id` is applied here, in every batch that names the slot.
-    /// There is more to sign for those.
+    /// Records that payment `id` is applied at `slot`, in every batch that names the slot. The
+    /// batches that contain this payment are marked as needing a new applied record.
     pub(crate) fn mark_applied(&mut self, slot: &Slot, id: PaymentId) {
         let entry = self.slots.entry(*slot).or_default();
         entry.applied = Some(id);
@@ -354,8 +385,8 @@ impl Certify {
         }
     }
 
-    /// The bits that the next report lists: every applied payment that no cut holds, whichever cut
-    /// its batch first appeared in.
+    /// Returns the payments that the next report lists: all that are applied here and are in no
+    /// cut, even if an earlier cut included other payments of their batch.
     pub(crate) fn unjoined_bits(&self) -> Vec<BatchBits> {
         let is_left_out =
             |header: &Digest| planted(Bug::ForgetLateBits) && self.listed.contains(header);
@@ -374,8 +405,8 @@ impl Certify {
         entries
     }
 
-    /// The bug [`Bug::UnionByCounts`]: all bits certified here of every batch up to the highest
-    /// number named.
+    /// Implements the planted bug [`Bug::UnionByCounts`]. Returns all payments certified here of
+    /// each gateway's batches, up to the highest number that `bits` names.
     pub(crate) fn bits_up_to_counts(&self, bits: &[BatchBits]) -> Vec<BatchBits> {
         let mut top: BTreeMap<ReplicaIndex, BatchNumber> = BTreeMap::new();
         for entry in bits {

@@ -1,13 +1,20 @@
-//! A replica's Lamport clock and hybrid clock, and which stamps may move them (protocol.md 5.5).
+//! A replica's Lamport clock and hybrid logical clock, and the limits on the stamps that may
+//! advance them (protocol.md 5.5).
 //!
-//! There is one way in, [`Clocks::merge`], and it takes only a [`Checked`] stamp. So no message and
-//! no stored record can move a clock further ahead than the other replicas accept.
+//! A *stamp* is the pair of both clock values on a record. Foreign stamps enter the clocks only
+//! through [`Clocks::merge`], which takes only a [`Checked`] stamp. So no message and no stored
+//! record can move a clock further ahead than the other replicas accept.
 //!
-//! Every limit is a fixed distance from the wall clock. The shard's own time counts only where it
-//! is ahead of that already, because the wall clocks of a quorum were wrong. It must not go back
-//! then, and calls need it to go on. So it advances at half speed, one step with each cut, and a
-//! liar can raise that to three quarters at most. Any other stamp may exceed it by [`STEP_US`]. The
-//! wall clock therefore catches up.
+//! Normally a stamp may be only a fixed distance ahead of the wall clock. But if the wall clocks of
+//! a quorum were wrong, the *shard's time*, which is the stamp of its newest cut, may be beyond
+//! that limit already. The shard's time must never go back, and calls to objects need it to keep
+//! advancing. So in that case other limits apply:
+//!
+//! - Each cut advances the shard's time at half the speed of the wall clock. A Byzantine proposer
+//!   can raise that to three quarters at most.
+//! - Any other stamp may exceed the shard's time by [`STEP_US`].
+//!
+//! The wall clock runs faster than that, so it eventually catches up.
 
 use crate::planted::{Bug, planted};
 use smt_types::clock::MAX_DRIFT_US;
@@ -16,8 +23,9 @@ use smt_types::header::CertifiedHeader;
 use smt_types::message::NodeId;
 use smt_types::{DenseTime, HybridClock, Lamport};
 
-/// How far a stamp may exceed what a quorum has signed, whatever the wall clock says, in
-/// microseconds. Honest stamps need about one each.
+/// How far a stamp may exceed one that a quorum has signed, regardless of the wall clock, in
+/// microseconds. Each stamp that an honest replica issues advances its clock by about one
+/// microsecond, so this leaves room for many stamps.
 const STEP_US: u64 = 4_000;
 
 /// The two clock values on a record.
@@ -32,12 +40,12 @@ impl Stamp {
         Stamp { lamport, dense }
     }
 
-    /// The lowest stamp of a microsecond.
+    /// Returns the lowest stamp with the time `time_us`.
     pub(crate) fn at(time_us: u64) -> Stamp {
         Stamp::new(Lamport(0), DenseTime { time_us, ..DenseTime::ZERO })
     }
 
-    /// The lowest stamp that is below neither.
+    /// Returns the maximum of both stamps, taken separately for each clock.
     pub(crate) fn join(self, other: Stamp) -> Stamp {
         Stamp { lamport: self.lamport.max(other.lamport), dense: self.dense.max(other.dense) }
     }
@@ -46,32 +54,35 @@ impl Stamp {
         self.lamport > other.lamport && self.dense > other.dense
     }
 
-    /// What limits apply to. A Lamport clock ticks less than once a microsecond, so the limit of
-    /// the time serves for it too.
+    /// Returns the number that is compared with a limit: the larger of the two clock values. A
+    /// Lamport clock ticks less than once per microsecond, so the limit on the time works for it
+    /// too.
     fn height(self) -> u64 {
         self.lamport.0.max(self.dense.time_us)
     }
 }
 
-/// A stamp that may enter the clocks. Only this module makes one.
+/// A stamp that may be merged into the clocks. Only this module can create one.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Checked(Stamp);
 
-/// How far ahead a stamp may be, by what it is needed for.
+/// The purpose for which a stamp is checked, which determines how far ahead it may be.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Limit {
-    /// To vote for a batch or an entry.
+    /// Voting for a batch or a log entry.
     Vote,
-    /// To merge another replica's stamp, or adopt that of another shard: half as far, so that the
-    /// others still vote for what this replica stamps next.
+    /// Merging the stamp of another replica or another shard. The limit is half of that for voting,
+    /// so that peers still vote for whatever this replica stamps next.
     Merge,
-    /// To merge what this replica has signed or accepted itself. Beyond that, its wall clock was
-    /// wrong at the time.
+    /// Merging a stamp that this replica has signed or accepted itself. A stamp beyond this limit
+    /// means that its wall clock was wrong at the time.
     Own,
-    /// To join a report with these causes. An honest report carries their stamp, one of the past,
-    /// or one that it could adopt from another shard.
+    /// Including a report in a cut. The field is the stamp of the report's *causes*, the records
+    /// that it depends on. An honest report's stamp is that of its causes, or lies in the past, or
+    /// is one that its signer was allowed to merge from another shard.
     Report(Stamp),
-    /// To prepare a value with these causes.
+    /// Preparing the value of a cut. The field is the stamp of the records that the value depends
+    /// on.
     Value(Stamp),
 }
 
@@ -80,58 +91,61 @@ pub(crate) enum Limit {
 pub(crate) struct Clocks {
     lamport: Lamport,
     hybrid: HybridClock,
-    /// The highest stamp known that a quorum of this shard has signed for a cut.
+    /// The highest known stamp that a quorum of this shard has signed for a cut.
     agreed_us: u64,
-    /// The time in the stamp of the newest executed cut, and when this replica executed it or
-    /// started, in microseconds.
+    /// The time in the stamp of the newest executed cut, in microseconds. `executed_at` is when
+    /// this replica executed that cut, or when it started.
     cut_us: u64,
     executed_at: u64,
     epoch_us: u64,
 }
 
 impl Clocks {
-    /// Clocks of a replica whose newest cut has the time `cut_us`.
+    /// Creates the clocks of a replica whose newest cut has the time `cut_us`.
     pub(crate) fn new(node: NodeId, cut_us: u64, epoch_us: u64) -> Clocks {
         let hybrid = HybridClock::new(node.shard.index(), node.replica.0);
         Clocks { lamport: Lamport(0), hybrid, agreed_us: cut_us, cut_us, executed_at: 0, epoch_us }
     }
 
-    /// The replica has got a seat, or lost it.
+    /// Switches to stamping as `node`, after the replica has gained or lost a seat.
     pub(crate) fn move_to(&mut self, node: NodeId) {
         let last = self.hybrid.last();
         self.hybrid = HybridClock::new(node.shard.index(), node.replica.0);
         self.hybrid.resume(&last);
     }
 
-    /// The highest stamp made or merged.
+    /// Returns the highest stamp that this replica has issued or merged.
     pub(crate) fn last(&self) -> Stamp {
         Stamp::new(self.lamport, self.hybrid.last())
     }
 
-    /// Wall time of the newest executed cut, microseconds.
+    /// Returns the time in the stamp of the newest executed cut, in microseconds.
     pub(crate) fn cut_us(&self) -> u64 {
         self.cut_us
     }
 
-    /// The time of the newest cut, plus so many quarters of the time that has passed since. At most
-    /// one epoch counts, so that replicas agree soon after a start.
+    /// Returns the time of the newest cut, plus `quarters` / 4 of the time that has passed since
+    /// this replica executed it. The time that has passed is capped at one epoch. A restarted
+    /// replica counts from its start instead, and the cap lets it soon get the same result as its
+    /// peers.
     fn paced_us(&self, now: u64, quarters: u64) -> u64 {
         let passed_us = now.saturating_sub(self.executed_at).min(self.epoch_us);
         self.cut_us.saturating_add((passed_us / 4).saturating_mul(quarters))
     }
 
-    /// What a proposer stamps its value above, whatever its wall clock says.
+    /// Returns the stamp that a proposer's next value must exceed, regardless of its wall clock.
     pub(crate) fn least_next_cut(&self, now: u64) -> Stamp {
         Stamp::at(self.paced_us(now, if planted(Bug::TimeStandsStill) { 0 } else { 2 }))
     }
 
-    /// The next stamp. `None` at the end of all numbers.
+    /// Issues the next stamp. Returns `None` if the Lamport clock would overflow.
     pub(crate) fn stamp(&mut self, now: u64) -> Option<Stamp> {
         self.lamport = self.lamport.tick().ok()?;
         Some(Stamp::new(self.lamport, self.hybrid.stamp(now)))
     }
 
-    /// A stamp for a value, which has to be above its `causes` however far ahead they are.
+    /// Issues a stamp for the value of a cut. The stamp exceeds `causes`, the stamp of the records
+    /// that the value depends on, however far ahead that is.
     pub(crate) fn stamp_above(&mut self, now: u64, causes: Stamp) -> Option<Stamp> {
         let mut hybrid = self.hybrid.clone();
         hybrid.resume(&causes.dense);
@@ -140,7 +154,7 @@ impl Clocks {
         Some(stamp)
     }
 
-    /// The stamp, unless it is too far ahead.
+    /// Returns the stamp as checked, or `None` if it is further ahead than `limit` allows.
     pub(crate) fn check(&self, now: u64, limit: Limit, stamp: Stamp) -> Option<Checked> {
         let step = if planted(Bug::MovingClockLimit) { MAX_DRIFT_US } else { STEP_US };
         let (drift_us, causes_us, step_us) = match limit {
@@ -169,20 +183,22 @@ impl Clocks {
         self.hybrid.resume(&stamp.dense);
     }
 
-    /// A cut is decided. Its quorum has checked the stamp, so what the cut needs is accepted here
-    /// even if this wall clock is behind.
+    /// Records the stamp of a decided cut. A quorum has checked that stamp, so the records that the
+    /// cut needs are accepted from now on, even if our wall clock is behind.
     pub(crate) fn see_decision(&mut self, decision: &Decision) -> Checked {
         let stamp = Stamp::new(decision.value.lamport, decision.value.dense);
         self.agreed_us = self.agreed_us.max(stamp.height());
         Checked(stamp)
     }
 
-    /// The same for a certified header of this shard.
+    /// Records the stamp of a certified header of this shard. A quorum has signed it, so stamps up
+    /// to it are accepted from now on.
     pub(crate) fn see_header(&mut self, CertifiedHeader { header, .. }: &CertifiedHeader) {
         self.agreed_us = self.agreed_us.max(Stamp::new(header.lamport, header.dense).height());
     }
 
-    /// A cut has been executed, or is the newest one in the store at a start.
+    /// Advances the clocks to a cut that has just been executed, or that is the newest in the store
+    /// at a start.
     pub(crate) fn execute(&mut self, now: u64, decision: &Decision) {
         let checked = self.see_decision(decision);
         self.merge(checked);

@@ -7,31 +7,32 @@ use smt_types::message::NodeId;
 use smt_types::{Address, Amount, Committee, Limits, NetworkId, ShardAddress, SnapshotHeader};
 use std::sync::Arc;
 
-/// What is the same for every replica of a network.
+/// The facts about a network that all of its replicas share.
 #[derive(Clone, Debug)]
 pub struct Network {
     /// The network's number.
     pub id: NetworkId,
-    /// h: there are 3^h shards.
+    /// The height h of the hierarchy. The network has 3^h shards.
     pub level: u8,
-    /// Which way credits take.
+    /// The routes that credits take between shards.
     pub routes: Routes,
     /// One committee per shard, in shard order.
     pub committees: Vec<Arc<Committee>>,
-    /// Genesis supply.
+    /// The total money supply at genesis.
     pub supply: Amount,
-    /// The bounds of each shard, and prices.
+    /// The resource limits of each shard, and the prices.
     pub limits: Limits,
     /// The accounts that collect the fees, in shard order; empty without prices.
     pub fee_accounts: Vec<Address>,
     /// The unsigned epoch-0 headers, in shard order.
     pub genesis_headers: Vec<SnapshotHeader>,
-    /// The tree over them.
+    /// The tree over the genesis headers.
     pub genesis_tree: Tree,
 }
 
 impl Network {
-    /// The committee of a shard; `None` for an address of another level.
+    /// Returns the genesis committee of a shard, or `None` if the address is not at the level of
+    /// shards.
     #[must_use]
     pub fn committee(&self, shard: ShardAddress) -> Option<&Arc<Committee>> {
         (shard.level() == self.level)
@@ -64,48 +65,53 @@ impl Network {
     }
 }
 
-/// Bytes of entries after which an answer ends, unless [`Params::answer_bytes`] says otherwise.
+/// The default of [`Params::answer_bytes`].
 pub(crate) const ANSWER_BYTES: usize = 1 << 20;
 
-/// Parameters; all times in microseconds. Times that depend on distance are in [`crate::timeouts`].
+/// The tunable parameters of a replica. All times are in microseconds. Timeouts that depend on the
+/// distance between replicas are in [`crate::timeouts`].
 #[derive(Clone, Debug)]
 pub struct Params {
-    /// Length of an epoch.
+    /// The length of an epoch.
     pub epoch_us: u64,
-    /// How long the first view of a cut may take among near replicas; later views take longer.
+    /// The timeout of a cut's first view among nearby replicas. Later views get longer.
     pub view_timeout_us: u64,
-    /// Most payments in a batch.
+    /// The most payments in one batch.
     pub batch_max: u16,
-    /// Longest time that a batch or an entry waits for the answers to a small one before it. It
-    /// waits longer behind several, or a large one.
+    /// The longest that a new batch or log entry is delayed while one small earlier one is still
+    /// collecting votes. The delay is longer if several earlier ones are collecting votes, or a
+    /// large one.
     pub answer_wait_us: u64,
-    /// Most batches in a replica's window. Each gateway has an equal share of them.
+    /// The most batches in a replica's window, the batches that it keeps in memory to vote on and
+    /// apply. Each gateway gets an equal share.
     pub window_batches: usize,
-    /// Most payments in those batches, shared likewise.
+    /// The most payments in a replica's window. Each gateway gets an equal share.
     pub window_payments: usize,
-    /// How long a batch stays in the window although cuts have not passed all its slots.
+    /// How long a batch stays in the window if some of its slots are still not decided by a cut.
     pub keep_open_us: u64,
-    /// The credits that one cut consumes at most, but for the rest of a parcel from each source.
-    /// See [`Routes::share`].
+    /// The most credits that one cut consumes. A cut never splits a parcel, so it may exceed this
+    /// by the rest of one parcel from each source shard. See [`Routes::share`].
     pub cut_credits: u64,
-    /// Most payments in the gateway's queue.
+    /// The most payments in the gateway's mempool.
     pub hold_max: usize,
-    /// Most payments of one payer in the queue; also how far ahead of the next a seq may be.
+    /// The most payments of one payer in the mempool. This is also how far a seq may be ahead of
+    /// the payer's next one.
     pub hold_per_payer: u64,
     /// How long a payment may wait for an earlier seq or for funds.
     pub hold_us: u64,
-    /// How long a payment may be without certificate altogether.
+    /// How long a gateway tries to get a payment certified before it gives up.
     pub expire_us: u64,
-    /// First wait before an uncertified payment is batched again; doubles.
+    /// The delay before an uncertified payment is first batched again. It doubles with each retry.
     pub retry_us: u64,
-    /// Accounts and payments of a cut that are hashed at a time: some three milliseconds' work.
+    /// The number of accounts and payments of a cut that are hashed in one step. The default is
+    /// about three milliseconds of work.
     pub cut_slice: usize,
-    /// Time between two rounds of requests while nothing is missing.
+    /// The time between two checks for missing data while nothing is missing.
     pub ask_us: u64,
-    /// Bytes of log entries after which an answer ends.
+    /// The size in bytes at which a replica stops adding log entries to an answer.
     pub answer_bytes: usize,
-    /// Bytes of log entries that have not run, from which on a replica takes only those that a cut
-    /// needs.
+    /// The limit in bytes on log entries that have not run yet. Beyond it, a replica accepts only
+    /// the entries that a cut needs.
     pub backlog_bytes: usize,
     /// Whether the index lists the payments of each account. The protocol never reads these rows,
     /// so replicas may differ in this.
@@ -137,13 +143,13 @@ impl Default for Params {
     }
 }
 
-/// One replica.
+/// The configuration of one replica.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// Which one.
+    /// The replica's shard and seat.
     pub node: NodeId,
-    /// Its network.
+    /// The network that the replica belongs to.
     pub network: Arc<Network>,
-    /// Its parameters.
+    /// The replica's parameters.
     pub params: Params,
 }

@@ -1,5 +1,9 @@
-//! What all parts of a replica share: who it is ([`Identity`]), whether it may vote
-//! ([`RightToVote`]), its [`Timers`], and what a step reads and brings about ([`Cx`]).
+//! The state that all parts of a replica share: its [`Identity`], its [`RightToVote`], its
+//! [`Timers`], and the context of one step ([`Cx`]), through which a part reads the store and emits
+//! effects.
+//!
+//! A *seat* is a position in a shard's committee. A *follower* executes the shard's cuts but signs
+//! nothing. q is the size of a quorum.
 
 use crate::clocks::Clocks;
 use crate::config::{Network, Params};
@@ -17,33 +21,36 @@ use smt_types::{
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// Who a replica is. It changes only when another committee takes over.
+/// A replica's identity and configuration. They change only when another committee takes over.
 pub(crate) struct Identity {
-    /// The seat that its key is meant for.
+    /// The seat that the replica's key is meant for.
     pub(crate) seat: NodeId,
-    /// That seat while the committee has its key there, and otherwise a follower.
+    /// The id under which the replica acts: `seat` while the committee has its key in that seat,
+    /// and otherwise a follower's id.
     pub(crate) node: NodeId,
     pub(crate) network: Arc<Network>,
     pub(crate) committee: Arc<Committee>,
-    /// The shard's committees up to this one.
+    /// The shard's committees up to the current one.
     pub(crate) succession: Succession,
     pub(crate) params: Params,
     pub(crate) signer: Box<dyn Signer>,
 }
 
 impl Identity {
-    /// A replica of the own shard.
+    /// Returns the id of a replica of our own shard.
     pub(crate) fn peer(&self, replica: ReplicaIndex) -> NodeId {
         NodeId { shard: self.node.shard, replica }
     }
 
-    /// The replica of another shard's committee that this one speaks to.
+    /// Returns this replica's partner in another shard's committee: the member with the same index,
+    /// modulo that committee's size.
     pub(crate) fn counterpart(&self, committee: &Committee) -> NodeId {
         let index = usize::from(self.node.replica.0).checked_rem(committee.size()).unwrap_or(0);
         NodeId { shard: committee.shard(), replica: ReplicaIndex(u8::try_from(index).unwrap_or(0)) }
     }
 
-    /// The request for this replica's records. Only members of the same committee answer it.
+    /// Returns the request for the newest records that this replica has signed. Only members of the
+    /// same committee answer it.
     pub(crate) fn ask_records(&self) -> Ask {
         if self.committee.since() == Epoch(0) {
             Ask::Records
@@ -52,13 +59,13 @@ impl Identity {
         }
     }
 
-    /// The request for the hand-overs of this committee and later ones.
+    /// Returns the request for the hand-overs of the current committee and later ones.
     pub(crate) fn ask_hand_overs(&self) -> Ask {
         Ask::HandOvers(Bounded::truncated(vec![(self.node.shard, self.committee.since())]))
     }
 
-    /// The row in [`Column::Retired`] of this replica's key. A later key of the seat is not bound
-    /// by it.
+    /// Returns the key of the row in [`Column::Retired`] that marks this replica's signing key as
+    /// retired. The row does not affect a later key of the same seat.
     pub(crate) fn retired_row(&self) -> Vec<u8> {
         let key = self.signer.key();
         if self.succession.at(Epoch(0)).seats(self.seat.replica, &key) {
@@ -68,24 +75,25 @@ impl Identity {
         }
     }
 
-    /// Whether the gateway and one voter are a quorum. Then a voter has the certificate of what it
-    /// accepts, two messages before the gateway could send it.
+    /// Returns whether the gateway and one voter are a quorum, as in a triad. A voter then has a
+    /// certificate as soon as it accepts a payment, two messages before the gateway could send one.
     pub(crate) fn is_pair_enough(&self) -> bool {
         self.committee.quorum() <= 2
     }
 
-    /// Each member's part of a limit of the shard.
+    /// Returns one member's equal share of a limit that applies to the whole shard.
     pub(crate) fn share_of(&self, whole: usize) -> usize {
         whole.checked_div(self.committee.size()).unwrap_or(whole)
     }
 
-    /// The batches that each gateway may have in the window. All of them together fit one report.
+    /// Returns how many batches each gateway may have in a replica's memory to be voted on. The
+    /// batches of all gateways together fit into one report.
     pub(crate) fn gateway_batches(&self) -> usize {
         self.share_of(self.params.window_batches.min(Report::batches_max(self.committee.quorum())))
     }
 
-    /// A wait of 75 % to 125 % of `base`: the same in every run, different for each replica and
-    /// subject.
+    /// Returns 75 % to 125 % of `base`. The result is deterministic, but differs by replica and
+    /// `subject`.
     pub(crate) fn jitter(&self, subject: &Digest, base: u64) -> u64 {
         let byte = subject.0.get(usize::from(self.node.replica.0) % 32).copied().unwrap_or(0);
         let share = u64::from(byte ^ self.node.replica.0.wrapping_mul(0x9d));
@@ -96,31 +104,36 @@ impl Identity {
 /// Whether this replica may sign.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Voting {
-    /// Not yet: q − 1 peers have not answered which of our records they hold. Those that have.
+    /// The replica has just started and may not sign yet. To detect a store that has lost data, it
+    /// asks its peers for the newest records that it has signed, and waits for q − 1 answers. The
+    /// set contains the peers that have answered.
     Starting(BTreeSet<ReplicaIndex>),
-    /// Yes.
+    /// The replica may sign.
     Yes,
-    /// Never again in this life of the key, and why.
+    /// The replica has stopped signing with this key, for the given reason.
     No(String),
 }
 
-/// The right to vote.
+/// The conditions that decide whether this replica may sign.
 #[derive(Clone, Debug)]
 pub(crate) struct RightToVote {
     pub(crate) voting: Voting,
-    /// Nothing is signed while the wall clock may be wrong.
+    /// The comparison with the peers' clocks. Nothing is signed while our wall clock may be wrong.
     pub(crate) clock: PeerClocks,
-    /// The whole state is being fetched from others; until it is here, nothing is signed.
+    /// Whether the whole state is being fetched from peers. Nothing is signed until it has arrived.
     pub(crate) is_replaced: bool,
-    /// Its seat gets new keys and has no say in that: nothing is signed.
+    /// Whether this replica's seat is getting new keys in a reconfiguration in which it has no
+    /// vote. Nothing is signed then.
     pub(crate) is_left_out: bool,
-    /// Its committee closes, and it has reported for that cut or executed it: it signs for the cut,
-    /// and nothing new for payments or the log.
+    /// Whether the committee is closing, and this replica has reported for the committee's last cut
+    /// or has executed that cut. The replica then still signs what that cut needs, but nothing new
+    /// for payments or the log.
     pub(crate) is_closing: bool,
 }
 
 impl RightToVote {
-    /// Stops voting for as long as this process runs. Returns whether that is news.
+    /// Stops voting for as long as this process runs. Returns `false` if voting had been stopped
+    /// already.
     pub(crate) fn step_back(&mut self, reason: &str) -> bool {
         let is_news = !matches!(self.voting, Voting::No(_));
         if is_news {
@@ -130,59 +143,64 @@ impl RightToVote {
     }
 }
 
-/// What a replica waits for. Stale entries do no harm: every handler looks at the state again.
+/// The timers of a replica. A stale timer is harmless, because every handler checks the state
+/// again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Timer {
-    /// Batches can be made.
+    /// The gateway makes batches of the payments that are ready.
     Flush,
-    /// Voters may not have answered a batch of ours.
+    /// The gateway retransmits this batch to voters that have not answered.
     Batch(Digest),
-    /// The one voter that was asked has not made a batch of ours final.
+    /// The gateway requests a second vote, because the only voter that it asked has not made this
+    /// batch final.
     Spared(Digest),
-    /// A queued payment has waited.
+    /// The gateway retries or gives up the payment that waits at this slot.
     Pending(Slot),
-    /// The first wait of some queued payments is over.
+    /// The gateway checks the payments whose initial wait in the mempool has ended.
     Waits,
-    /// Locks of a batch may have no certificate yet.
+    /// The voter checks whether the payments that it has locked in this batch have got a
+    /// certificate.
     Locks(Digest),
-    /// Payments whose locks have no certificate can be queued.
+    /// The voter puts locked payments without a certificate into its own mempool.
     Relock,
     /// An epoch begins.
     Epoch,
-    /// A cut has announced a reconfiguration: the next one follows at once.
+    /// The replica reports for the next cut at once, because the last cut has announced a
+    /// reconfiguration.
     Report,
-    /// A view may have taken too long, or its messages are due to be repeated.
+    /// This view times out, or its messages are due to be retransmitted.
     View(Epoch, View),
-    /// More than q reports may have come.
+    /// The proposer stops waiting for reports beyond the first q.
     Propose,
-    /// A decided cut is being executed.
+    /// The replica executes the next slice of a decided cut.
     Execute,
-    /// Batches may leave the window, because a cut has been executed or is late.
+    /// The replica evicts batches from memory, because a cut has been executed or is late.
     Forget,
-    /// A round of requests.
+    /// The replica requests whatever it is missing from its peers.
     Ask,
-    /// A header of ours may have its quorum already.
+    /// The replica checks whether its header for this epoch has a quorum of signatures already.
     Certify(Epoch),
-    /// Cuts owe rows of the index.
+    /// The replica writes index rows that are still pending for executed cuts.
     Index,
-    /// Publish a certified header if nobody else has.
+    /// The replica publishes this epoch's certified header, unless another replica has done so.
     Publish(Epoch),
-    /// Operations can be sent or put into an entry.
+    /// The replica sends new operations, or puts them into an entry if it is the sequencer.
     Order,
-    /// Operations wait, or entries for votes.
-    Look,
-    /// The sequencer can make an entry: a task is due, or the buckets have filled.
+    /// The replica checks on operations that are still waiting, and on entries that still lack
+    /// votes.
+    WaitingCheck,
+    /// The sequencer can make an entry, because a task is due or the budget has refilled.
     Tasks,
-    /// The next entry has waited long enough for the ones before.
+    /// The sequencer stops delaying the next entry for the votes on earlier ones.
     Entry,
 }
 
-/// How late a timer may be that nearly always finds nothing to do, microseconds.
+/// How late a timer may fire if it almost always finds nothing to do, in microseconds.
 const SLACK_US: u64 = 20_000;
 
 impl Timer {
-    /// Each batch arms some timers at each replica. With slack they run with the next message, and
-    /// wake nobody.
+    /// Returns whether this timer may fire late. Every batch arms such timers at every replica.
+    /// With slack they usually fire along with the next message, and need no wake-up of their own.
     fn has_slack(self) -> bool {
         matches!(self, Timer::Batch(_) | Timer::Waits | Timer::Locks(_))
     }
@@ -192,7 +210,7 @@ impl Timer {
 #[derive(Clone, Debug)]
 pub(crate) struct Timers {
     armed: BTreeSet<(u64, Timer)>,
-    /// When the next round of requests is due.
+    /// When the replica next requests whatever it is missing.
     ask_at: u64,
 }
 
@@ -203,7 +221,7 @@ impl Default for Timers {
 }
 
 impl Timers {
-    /// When the next step is needed at the latest.
+    /// Returns the latest time at which the driver must run the next step.
     pub(crate) fn next_at(&self) -> Option<u64> {
         let latest = self.armed.first()?.0.saturating_add(SLACK_US);
         let strict = self
@@ -214,7 +232,7 @@ impl Timers {
         Some(strict.map_or(latest, |(at, _)| *at))
     }
 
-    /// Takes the next one that is due.
+    /// Removes and returns the earliest timer that is due.
     pub(crate) fn pop_due(&mut self, now: u64) -> Option<Timer> {
         if self.armed.first()?.0 > now {
             return None;
@@ -222,7 +240,9 @@ impl Timers {
         self.armed.pop_first().map(|(_, timer)| timer)
     }
 
-    /// Whether the round of requests is due. It is not while an earlier timer has just led to one.
+    /// Returns whether it is time to request missing data from peers, and if so clears the
+    /// deadline. Clearing it keeps a stale timer from repeating the requests that an earlier timer
+    /// has just sent.
     pub(crate) fn take_ask(&mut self, now: u64) -> bool {
         let is_due = now >= self.ask_at;
         if is_due {
@@ -232,11 +252,12 @@ impl Timers {
     }
 }
 
-/// What a step works with, beside the state of the part that handles it.
+/// The context of one step: everything that a part of the replica works with, apart from its own
+/// state.
 pub(crate) struct Cx<'a> {
-    /// Now, microseconds on the driver's clock.
+    /// The current time on the driver's clock, in microseconds.
     pub(crate) now: u64,
-    /// What earlier steps have written.
+    /// The store, as earlier steps have left it. The writes of this step are not visible yet.
     pub(crate) reader: &'a dyn Reader,
     pub(crate) effects: &'a mut Effects,
     pub(crate) id: &'a Identity,
@@ -245,12 +266,13 @@ pub(crate) struct Cx<'a> {
     pub(crate) timers: &'a mut Timers,
     pub(crate) round_trips: &'a mut RoundTrips,
     pub(crate) right: &'a mut RightToVote,
-    /// Replicas against which there is evidence, and its kind: each is recorded once.
+    /// The replicas against which evidence is stored, each with the kind of evidence, so that no
+    /// pair is recorded twice.
     pub(crate) misbehaviour: &'a mut BTreeSet<(ReplicaIndex, &'static str)>,
 }
 
 impl Cx<'_> {
-    /// This replica.
+    /// Returns this replica's id.
     pub(crate) fn me(&self) -> NodeId {
         self.id.node
     }
@@ -259,7 +281,7 @@ impl Cx<'_> {
         self.effects.writes.push(write);
     }
 
-    /// The writes of this step must be synced before its messages leave.
+    /// Requires the writes of this step to be synced before its messages are sent.
     pub(crate) fn sync(&mut self) {
         self.effects.sync = true;
     }
@@ -280,26 +302,30 @@ impl Cx<'_> {
         self.out(Effect::Event(event));
     }
 
-    /// The header digest of a gateway's batch in this committee.
+    /// Returns the header digest that is stored for a gateway's batch number in the current
+    /// committee.
     pub(crate) fn numbered(&self, gateway: ReplicaIndex, number: BatchNumber) -> Option<Digest> {
         stored::number(self.reader, self.id.committee.since(), gateway, number)
     }
 
-    /// Whether the row of a number may have been deleted. Such a number counts as answered (rule
-    /// one-vote).
+    /// Returns whether the row of a batch number may have been pruned. Such a number counts as
+    /// already voted on (rule one-vote).
     pub(crate) fn is_number_deleted(&self, gateway: ReplicaIndex, number: BatchNumber) -> bool {
-        // In this order: another thread deletes the row and raises the watermark, in one write.
+        // Read the number's row first, and then the watermark, which is the gateway's highest
+        // pruned number. The pruning thread deletes the row and raises the watermark in one write.
+        // In the opposite order, we could read the old watermark and then find no row, and conclude
+        // that the number is unused.
         let is_below =
             || stored::watermark(self.reader, self.id.committee.since(), gateway) >= Some(number);
         self.numbered(gateway, number).is_none() && is_below()
     }
 
-    /// The highest batch number known of a gateway in this committee.
+    /// Returns the highest known batch number of a gateway in the current committee.
     pub(crate) fn newest_number(&self, gateway: ReplicaIndex) -> Option<BatchNumber> {
         stored::newest_number(self.reader, self.id.committee.since(), gateway)
     }
 
-    /// The message at hand changes nothing.
+    /// Records why the message that this step handles changes nothing.
     pub(crate) fn ignore(&mut self, reason: Ignored) {
         self.effects.ignored = Some(reason);
     }
@@ -309,7 +335,7 @@ impl Cx<'_> {
         self.round_trips.of_committee()
     }
 
-    /// How long to wait for peers at that distance, microseconds.
+    /// Returns the timeout of kind `wait` for the committee's current round trip, in microseconds.
     pub(crate) fn wait_us(&self, wait: Wait) -> u64 {
         self.round_trip().wait_us(wait)
     }
@@ -319,13 +345,13 @@ impl Cx<'_> {
         self.timers.armed.insert((self.now.saturating_add(wait), timer));
     }
 
-    /// Removes a timer that is armed for `due`, so that it wakes nobody.
+    /// Removes a timer that is armed for the time `due`, to save a needless wake-up.
     pub(crate) fn disarm(&mut self, due: u64, timer: Timer) {
         self.timers.armed.remove(&(due, timer));
     }
 
-    /// Moves a timer that is armed at most once, for `due`, to `wait` microseconds from now. `None`
-    /// removes it.
+    /// Reschedules a timer that has at most one deadline, which the caller keeps in `due`. The new
+    /// deadline is `wait` microseconds from now, and `None` cancels the timer.
     pub(crate) fn rearm(&mut self, due: &mut Option<u64>, wait: Option<u64>, timer: Timer) {
         if let Some(old) = std::mem::replace(due, wait.map(|wait| self.now.saturating_add(wait))) {
             self.disarm(old, timer);
@@ -333,8 +359,8 @@ impl Cx<'_> {
         self.timers.armed.extend(due.map(|due| (due, timer)));
     }
 
-    /// Has the next round of requests at most `wait` microseconds from now. Rounds come by
-    /// themselves too: a missing call costs time, and nothing else.
+    /// Schedules the next round of requests for missing data at most `wait` microseconds from now.
+    /// Rounds also run periodically, so omitting this call only causes a delay.
     pub(crate) fn ask_within(&mut self, wait: u64) {
         let at = self.now.saturating_add(wait);
         if at < self.timers.ask_at {
@@ -343,14 +369,12 @@ impl Cx<'_> {
         }
     }
 
-    /// Something may be missing that is on its way.
+    /// Schedules an early round of requests, but leaves time for data that may still be in flight.
     pub(crate) fn ask_soon(&mut self) {
         self.ask_within(self.id.params.ask_us / 4);
     }
 
-    // --- the right to
-    // vote ----------------------------------------------------------------------------------------
-
+    /// Returns whether this replica may sign anything at all.
     pub(crate) fn is_voting(&self) -> bool {
         let right = &self.right;
         right.voting == Voting::Yes
@@ -359,7 +383,8 @@ impl Cx<'_> {
             && !right.is_left_out
     }
 
-    /// Why clients should go to another replica rather than wait for this one.
+    /// Returns why clients should use another replica rather than wait for this one, or `None` if
+    /// they may wait.
     pub(crate) fn why_not_voting(&self) -> Option<String> {
         match &self.right.voting {
             Voting::No(reason) => Some(reason.clone()),
@@ -368,19 +393,21 @@ impl Cx<'_> {
         }
     }
 
-    /// Whether this replica may sign batches, votes and entries (rule close).
+    /// Returns whether this replica may sign batches, votes and log entries. It may not once its
+    /// committee is closing (rule close).
     pub(crate) fn is_working(&self) -> bool {
         self.is_voting() && !self.right.is_closing
     }
 
-    /// This replica does not vote until it is started again.
+    /// Stops voting until the next restart.
     pub(crate) fn step_back(&mut self, reason: String) {
         if self.right.step_back(&reason) {
             self.event(Event::NotVoting(reason));
         }
     }
 
-    /// Peers hold a record signed by this replica that its store lacks.
+    /// Stops voting for good, because peers hold a record that this replica has signed and that its
+    /// store lacks.
     pub(crate) fn lost_record(&mut self, what: &str) {
         self.stop_voting(format!(
             "peers hold {what} signed by this replica that its store lacks: the store was lost, \
@@ -388,21 +415,18 @@ impl Cx<'_> {
         ));
     }
 
-    /// This replica never votes again.
+    /// Stops voting with this key for good.
     pub(crate) fn stop_voting(&mut self, reason: String) {
         if !self.right.step_back(&reason) {
             return;
         }
-        // Durable: a restart must not make it sign again.
+        // Persist the decision, so that the replica does not sign again after a restart.
         self.write(stored::put(Column::Retired, self.id.retired_row(), &reason));
         self.sync();
         self.event(Event::NotVoting(reason));
     }
 
-    // ---
-    // misbehaviour ---------------------------------------------------------------------------------------------
-
-    /// Reads which members of this committee there is evidence against.
+    /// Loads from the store which members of the current committee there is evidence against.
     pub(crate) fn restore_misbehaviour(&mut self) {
         let evidence = stored::evidence(self.reader)
             .into_iter()
@@ -410,8 +434,8 @@ impl Cx<'_> {
         *self.misbehaviour = evidence.map(|(known, replica)| (replica, known.kind())).collect();
     }
 
-    /// Stores evidence against a replica and tells the others. Once for each kind: a replica that
-    /// misbehaves must not fill the store.
+    /// Stores and broadcasts evidence against a replica. Each kind is recorded once per replica, so
+    /// that a Byzantine replica cannot fill the store.
     pub(crate) fn record_misbehaviour(&mut self, evidence: Evidence, replica: ReplicaIndex) {
         if replica == self.id.node.replica
             || !evidence.is_of(&self.id.committee)

@@ -1,9 +1,12 @@
-//! What goes into a step and what comes out of it.
+//! The inputs and effects of one step of a replica.
 //!
-//! **The one rule of the driver**: the writes of a step are done first, in one atomic batch, synced
-//! if `sync` says so; only then may anything in `out` leave. Several steps may share one batch
-//! (group commit) if everything they send waits for it. Only rows of the index may follow later
-//! ([`crate::index::is_deferrable`]): nothing that is sent depends on them.
+//! The *driver* is the code that runs the state machine: the node or the simulator. **It has one
+//! rule.** It commits a step's writes first, in one atomic batch that is synced if `sync` is set,
+//! and only then carries out the effects in `out`. Several steps may share one batch (group commit)
+//! if everything that they send waits for it. Only rows of the index may be written later
+//! ([`crate::index::is_deferrable`]), because no message depends on them.
+//!
+//! q is the size of a quorum, and a *slot* is one sequence number (seq) of one payer.
 
 use crate::executor::{Job, Results};
 use crate::ports::Write;
@@ -18,10 +21,10 @@ use smt_types::{
     ReplicaIndex, Seq, ShardAddress, SignedOperation, SignedPayment,
 };
 
-/// What a client's request is answered under. Chosen by the driver.
+/// An id that the driver chooses for a client's request. The answer carries the same id.
 pub type Token = u64;
 
-/// What drives a replica.
+/// The input of one step of a replica.
 #[derive(Clone, Debug)]
 pub enum Input {
     /// A client's payment; its signature has been checked.
@@ -30,34 +33,35 @@ pub enum Input {
     Message(NodeId, VerifiedMessage),
     /// A client's operation on a shared object; its signature has been checked.
     Operate(Token, Verified<SignedOperation>),
-    /// A client wants to read what was answered to anybody before now. It may once this is
-    /// answered.
+    /// A client requests a confirmed read, which must see all earlier operations. Once this input
+    /// is answered, the replica's state includes every operation whose result any client had
+    /// received before the request.
     Confirm(Token),
-    /// A client waits here for this position of the log, which others may have.
+    /// A client waits for this position of the log, which peers may have reached already.
     Await(u64),
-    /// What this replica's operator approves from now on, in place of all before. A restart forgets
-    /// it.
+    /// The reconfigurations that this replica's operator approves from now on. They replace all
+    /// earlier approvals, and are forgotten at a restart.
     Approve(Vec<Reconfiguration>),
     /// This replica has a new connection to another one.
     Met(NodeId),
-    /// The executor has run a job of [`Effects::run`].
+    /// The executor has finished a job that [`Effects::run`] handed out.
     Ran(Results),
     /// Time has passed.
     Tick,
 }
 
-/// How far a payment has come. The order is that of progress.
+/// The stage that a payment has reached. Later stages compare as greater.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Stage {
-    /// In this replica's queue; volatile.
+    /// The payment is in this replica's mempool, which does not survive a restart.
     Received,
-    /// q votes.
+    /// A quorum has voted for the payment.
     Certified,
-    /// q applied records: irrevocable.
+    /// A quorum has signed that it applied the payment, which makes it irrevocable.
     Final,
-    /// In a cut with a certified header.
+    /// The payment is in a cut whose header is certified.
     Snapshotted,
-    /// Its slot was passed without it.
+    /// A cut has skipped the payment's slot, so the payment will never be applied.
     Void,
 }
 
@@ -65,12 +69,12 @@ pub enum Stage {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Reject {
-    /// Signed for another network.
+    /// The payment is signed for another network.
     #[error("payment is for network {got}, this is network {want}")]
     WrongNetwork {
-        /// The payment's.
+        /// The network that the payment names.
         got: u32,
-        /// Ours.
+        /// This replica's network.
         want: u32,
     },
     /// The payer lives in another shard.
@@ -78,24 +82,24 @@ pub enum Reject {
     WrongShard {
         /// The payer's shard.
         home: ShardAddress,
-        /// Ours.
+        /// This replica's shard.
         here: ShardAddress,
     },
-    /// No state makes it valid.
+    /// The payment is malformed, so it is invalid in any state.
     #[error(transparent)]
     Form(#[from] FormError),
     /// The payer has never been paid.
     #[error("account has never been paid")]
     UnknownAccount,
-    /// The slot is used: by another payment, or by one this replica no longer holds.
+    /// The slot has been used, either by another payment or by one that this replica no longer has.
     #[error("seq {got} is used, the next is {next}")]
     SeqTooLow {
-        /// The payment's.
+        /// The payment's seq.
         got: Seq,
-        /// The payer's next.
+        /// The payer's next seq.
         next: Seq,
     },
-    /// Another payment of the payer takes this slot.
+    /// Another payment of the same payer is in progress at this slot.
     #[error("another payment {other} is under way at seq {seq}")]
     SeqConflict {
         /// The slot's seq.
@@ -103,28 +107,28 @@ pub enum Reject {
         /// The other payment.
         other: PaymentId,
     },
-    /// A cut has passed the slot without a payment.
+    /// A cut has skipped the slot without applying any payment there.
     #[error(
         "seq {seq} is void: two payments were signed at it, and neither will be applied; sign the \
          payment again at the next seq, {next}"
     )]
     Void {
-        /// The payment's.
+        /// The payment's seq.
         seq: Seq,
-        /// The payer's next.
+        /// The payer's next seq.
         next: Seq,
     },
-    /// Too far ahead to hold.
+    /// The seq is too far ahead for the payment to wait in the mempool.
     #[error("seq {got} is more than {ahead} ahead of the next, {next}")]
     SeqTooHigh {
-        /// The payment's.
+        /// The payment's seq.
         got: Seq,
-        /// The payer's next.
+        /// The payer's next seq.
         next: Seq,
-        /// How far ahead may be held.
+        /// How far a seq may be ahead of the next one.
         ahead: u64,
     },
-    /// Held for funds that did not come in time.
+    /// The payment waited for funds that did not arrive in time.
     #[error("balance {balance} does not cover the amount {amount} and the fee {fee}")]
     InsufficientFunds {
         /// The balance now.
@@ -134,44 +138,45 @@ pub enum Reject {
         /// The network's fee.
         fee: Amount,
     },
-    /// Held too long, or no quorum in time. Ends this node's effort, not the payment.
+    /// The payment has waited too long, or has not reached a quorum in time. This node has stopped
+    /// retrying, but the payment may still go through.
     #[error("not certified in time: {waiting_for}")]
     Expired {
-        /// What it waited for.
+        /// What the payment was waiting for.
         waiting_for: &'static str,
     },
-    /// The queue is full.
+    /// The mempool is full.
     #[error("queue is full ({held} payments)")]
     Overloaded {
-        /// Payments held.
+        /// The number of payments in the mempool.
         held: usize,
     },
-    /// This replica may not vote (see its readiness) and takes no payments.
+    /// This replica may not vote at present (see its readiness), so it accepts no payments.
     #[error("this replica does not vote: {0}")]
     NotVoting(String),
 }
 
-/// An operation has been run. Its place in the log is irrevocable.
+/// The result of an operation that has run. Its place in the log is irrevocable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Done {
-    /// Its id.
+    /// The operation's id.
     pub id: OperationId,
-    /// Its number in the log.
+    /// The operation's number in the log.
     pub ordinal: u64,
-    /// What came of it.
+    /// The operation's outcome.
     pub outcome: Outcome,
 }
 
-/// Why an operation is not put into the log, or not any more.
+/// Why an operation is refused, or dropped before it has entered the log.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Unordered {
-    /// Signed for another network.
+    /// The operation is signed for another network.
     #[error("operation is for network {got}, this is network {want}")]
     WrongNetwork {
-        /// The operation's.
+        /// The network that the operation names.
         got: u32,
-        /// Ours.
+        /// This replica's network.
         want: u32,
     },
     /// The object lives in another shard.
@@ -179,7 +184,7 @@ pub enum Unordered {
     WrongShard {
         /// The object's shard.
         home: ShardAddress,
-        /// Ours.
+        /// This replica's shard.
         here: ShardAddress,
     },
     /// The shard has no such object.
@@ -188,201 +193,211 @@ pub enum Unordered {
     /// Another operation has used the seq in this lane.
     #[error("seq {got} is used, the next of this lane is {next}")]
     SeqUsed {
-        /// The operation's.
+        /// The operation's seq.
         got: Seq,
-        /// The caller's next.
+        /// The next seq of the caller's lane.
         next: Seq,
     },
-    /// It can no longer run, and this replica lacks outcomes of the time in which it could.
+    /// The operation can no longer run. This replica cannot tell whether it did run, because it
+    /// lacks outcomes from the period in which the operation was valid.
     #[error(
         "the operation cannot run any more, and this node no longer knows whether it has run; ask \
          a node with a longer history"
     )]
     Forgotten,
-    /// The log's time has passed its expiry, and it has not run.
+    /// The operation has not run, and the log's time has passed its expiry.
     #[error("the operation has expired without running, and will never run")]
     NeverRan,
-    /// It has expired by this replica's clock, but not by the log's time yet. A confirmation moves
-    /// that time; then ask again.
+    /// The operation has expired by this replica's clock, but not yet by the log's time. Advance
+    /// the log's time with a confirmed read, and submit the operation again.
     #[error(
         "the operation has expired, and its outcome is not final yet; send the same bytes again"
     )]
     Overdue,
-    /// It expires more than [`LIFETIME_US`](smt_types::operation::LIFETIME_US) from now.
+    /// The operation expires more than [`LIFETIME_US`](smt_types::operation::LIFETIME_US) from now.
     #[error(
         "the operation expires {ahead_s} s from now, and at most ten minutes are allowed; is the \
          caller's clock right?"
     )]
     ExpiresTooLate {
-        /// Seconds until it expires.
+        /// The time until the operation expires, in seconds.
         ahead_s: u64,
     },
-    /// Another operation waits at the seq in this lane.
+    /// Another operation is waiting with the same seq in this lane.
     #[error("another operation {other} waits at seq {seq}")]
     SeqConflict {
         /// The seq.
         seq: Seq,
-        /// The other one.
+        /// The id of the other operation.
         other: OperationId,
     },
-    /// Too far ahead to hold.
+    /// The seq is too far ahead for the operation to wait in the mempool.
     #[error("seq {got} is more than {ahead} ahead of the next, {next}")]
     SeqTooHigh {
-        /// The operation's.
+        /// The operation's seq.
         got: Seq,
-        /// The caller's next.
+        /// The next seq of the caller's lane.
         next: Seq,
-        /// How far ahead may be held.
+        /// How far a seq may be ahead of the next one.
         ahead: u64,
     },
-    /// This replica has stopped trying. The same bytes may be sent again.
+    /// This replica has stopped retrying. The client may resubmit the same bytes.
     #[error("the operation was not ordered in time")]
     Expired,
-    /// Its payer cannot cover it now.
+    /// The operation's payer cannot pay for it at present.
     #[error("{}", .0.shortage)]
     Unpaid(crate::ports::Unpaid),
-    /// The pool is full, and no share holds more of it than this operation's.
+    /// The mempool is full, and no other operation can be evicted for this one: its share (the
+    /// party that pays for it) already occupies at least as much of the mempool as any other share.
     #[error(
         "too many operations wait ({held}), above all for this object; send the same bytes again \
          later"
     )]
     Overloaded {
-        /// Operations held.
+        /// The number of operations in the mempool.
         held: usize,
     },
-    /// This replica may not vote (see its readiness) and takes no operations.
+    /// This replica may not vote at present (see its readiness), so it accepts no operations.
     #[error("this replica does not vote: {0}")]
     NotVoting(String),
 }
 
-/// What a waiting client or an index wants to know.
+/// A notification for waiting clients and for indexes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
     /// Payments of one batch reached a stage.
     Stages {
         /// The stage.
         stage: Stage,
-        /// Header digest of the batch they came by.
+        /// The header digest of the batch that contains the payments.
         batch: Digest,
-        /// The epoch: of their cut from `Snapshotted` on, the largest open epoch of their receipts
-        /// at `Final`.
+        /// An epoch whose meaning depends on the stage. From `Snapshotted` on, it is the epoch of
+        /// the cut that includes the payments. For `Final`, it is the latest epoch whose cut can
+        /// include them, which is the highest `open_epoch` in their receipts.
         epoch: Epoch,
         /// The payments, with their indices in the batch.
         payments: Vec<(PaymentId, u16)>,
     },
-    /// This replica has given up a payment it took from a client.
+    /// This replica has given up a payment that a client submitted to it.
     GaveUp {
-        /// Its id.
+        /// The payment's id.
         id: PaymentId,
         /// The payment.
         payment: Box<SignedPayment>,
-        /// Why.
+        /// The reason for giving it up.
         reject: Reject,
     },
     /// A credit from another shard has entered a balance.
     Credited {
-        /// The payment.
+        /// The payment's id.
         id: PaymentId,
         /// The payee.
         payee: Address,
-        /// Base units.
+        /// The amount, in base units.
         amount: Amount,
-        /// Our epoch that consumed it.
+        /// The epoch of this shard whose cut consumed the credit.
         epoch: Epoch,
     },
-    /// A payment of another shard to one of our accounts is on its way under a certified header.
+    /// A certified header of another shard proves a payment to one of our accounts, which no cut
+    /// here has credited yet.
     Incoming {
-        /// The payment.
+        /// The payment's id.
         id: PaymentId,
         /// The payee.
         payee: Address,
-        /// Base units.
+        /// The amount, in base units.
         amount: Amount,
     },
     /// An applied record has arrived after the cut of its batch, and may have completed a receipt.
     LateRecord,
     /// A cut was decided and executed.
     Decided(Epoch),
-    /// A header has its quorum.
+    /// A header has been signed by a quorum.
     Header(Box<CertifiedHeader>),
-    /// A hand-over of any shard is stored. The driver adds it to its [`Roster`](crate::Roster).
+    /// A hand-over of this or another shard has been stored. The driver must add it to its
+    /// [`Roster`](crate::Roster).
     HandOver(Box<HandOver>),
-    /// New evidence.
+    /// New evidence against the given replica has been stored.
     Evidence(Box<Evidence>, ReplicaIndex),
     /// This replica votes from now on.
     Voting,
     /// This replica has stopped voting for good.
     NotVoting(String),
-    /// The shard's cuts have stopped: two payments at one slot are certified.
+    /// The shard has forked, for example by certifying two payments at one slot, so its cuts have
+    /// stopped.
     Forked(String),
-    /// Two headers of this epoch of another shard are certified: more of its replicas are faulty
-    /// than its committee bears. Told once.
+    /// Another shard has certified two headers for this epoch, so more of its replicas are faulty
+    /// than its committee tolerates. This is reported only once.
     OtherForked(ShardAddress, Epoch),
 }
 
-/// What is to be done, in this order: writes, then the rest.
+/// An action that the driver carries out after it has committed the step's writes.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Effect {
-    /// Send to one replica.
+    /// Send a message to one replica.
     Send(NodeId, Message),
-    /// Send to every other replica of the own committee.
+    /// Send a message to every other replica of our committee.
     Broadcast(Message),
-    /// Gossip to the other shards of the triad.
+    /// Gossip a header to the other shards of our triangle.
     Publish(Box<CertifiedHeader>),
-    /// Answer a client: how far the payment has come, or why not.
+    /// Answer a client with the stage of its payment, or with the reason for refusing it.
     Reply(Token, PaymentId, Result<Stage, Reject>),
-    /// Answer a client: its operation has been run, or its confirmation, or why not.
+    /// Answer a client with the result of its operation or confirmed read, or with the reason for
+    /// refusing it.
     Done(Token, Result<Done, Unordered>),
-    /// Tell whoever listens.
+    /// Notify the subscribers of an event.
     Event(Event),
 }
 
 /// Why a message from a replica has changed nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Ignored {
-    /// Nothing in it is new.
+    /// The message contains nothing new.
     #[error("nothing in it is new")]
     Known,
     /// This replica has signed the record itself.
     #[error("it is a record of this replica")]
     Own,
-    /// Cuts have passed every slot in it, or its epoch is decided.
+    /// Cuts have already decided every slot in the message, or the message's epoch.
     #[error("a decided cut has overtaken it")]
     Decided,
-    /// For a later epoch than the next cut's. What is decided in between is asked for.
+    /// The message is for an epoch after the next cut's. This replica requests the cuts in between.
     #[error("it is for a later epoch")]
     Early,
-    /// It names an earlier or a later committee than this replica's.
+    /// The message names an earlier or a later committee than this replica's.
     #[error("it is of another committee")]
     OtherCommittee,
-    /// It rests on a seat that has no say in the closing epoch.
+    /// The message relies on a signature of the seat that is being replaced, which has no vote in
+    /// the closing epoch.
     #[error("it rests on the seat that is being replaced")]
     LeftOut,
-    /// A cut or report upon another past than this replica's.
+    /// The cut or report builds on a different previous cut than this replica's.
     #[error("it extends another cut")]
     OtherBase,
-    /// Its clocks are further ahead than one replica is believed.
+    /// The message's stamp is further ahead than this replica accepts from a single peer.
     #[error("its clocks are too far ahead")]
     ClockAhead,
-    /// From a replica that does not propose in this view, or for a view that is over or far ahead.
+    /// The sender is not the proposer of the view, or the view is over or far ahead.
     #[error("it is not of the proposer of a view that matters")]
     OtherView,
-    /// It names a batch that is not here. If a quorum backs it, the batch is asked for.
+    /// The message names a batch that this replica does not have. If a quorum backs the batch, this
+    /// replica requests it.
     #[error("its batch is not here")]
     NoBatch,
-    /// It contradicts the batch or the credits that it names.
+    /// The message contradicts the batch or the credits that it names.
     #[error("it does not fit what it names")]
     Unfit,
-    /// There is no room for it now. Its sender repeats it, or this replica asks for it later.
+    /// There is no room for the message now. Its sender will retransmit it, or this replica will
+    /// request it later.
     #[error("there is no room for it now")]
     Full,
-    /// Credits that do not lead to a point of their chain that is trusted here.
+    /// The credits do not connect to a point of their hash chain that this replica trusts.
     #[error("nothing here proves these credits")]
     Gap,
-    /// A slot that no cut can decide soon.
+    /// The message is about a slot that no cut can decide soon.
     #[error("its slot is closed or far ahead")]
     FarSlot,
-    /// A request that this replica cannot answer.
+    /// The message is a request that this replica cannot answer.
     #[error("nothing here answers it")]
     NoAnswer,
 }
@@ -390,15 +405,15 @@ pub enum Ignored {
 /// The outcome of a step.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Effects {
-    /// Durable changes, in order.
+    /// The changes to the store, in order.
     pub writes: Vec<Write>,
-    /// Whether they must be synced before anything in `out` leaves.
+    /// Whether the writes must be synced before the effects in `out` are carried out.
     pub sync: bool,
-    /// What follows.
+    /// The effects to carry out after the writes.
     pub out: Vec<Effect>,
-    /// A job for the executor, whose results must come back as [`Input::Ran`]. It may begin before
-    /// the writes, since nothing leaves with it.
+    /// A job for the executor, whose results must come back as [`Input::Ran`]. The job may start
+    /// before the writes are committed, because it sends nothing.
     pub run: Option<Job>,
-    /// Why the message of this step has changed nothing. For logs.
+    /// Why the message that this step handled has changed nothing. This is only for logging.
     pub ignored: Option<Ignored>,
 }

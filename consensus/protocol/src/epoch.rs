@@ -1,16 +1,22 @@
-//! The epoch cut: which payments are in, agreed on once per epoch, off the payment path
-//! (protocol.md 4).
+//! The epoch cut: once per epoch, the replicas agree on the set of payments in the shard's state,
+//! without holding up payments (protocol.md 4).
 //!
-//! | file | holds |
+//! Each replica signs a *report* of what it has applied. The proposer of the current *view* merges
+//! a quorum (q) of reports into the *value* of the cut. Two rounds of votes, prepare and commit,
+//! turn that value into a *decision*. Each replica then executes the decision and signs the
+//! resulting *header*. The *cut in progress* is the one after the newest executed cut. A *closing*
+//! cut is the last one of a committee.
+//!
+//! | file | contains |
 //! | --- | --- |
-//! | [`report`] | what each replica has applied |
-//! | [`union`], [`value`] | the value that reports give, and whether a proposed one is valid |
-//! | [`vote_keeper`] | votes and views |
+//! | [`report`] | signing and receiving reports |
+//! | [`union`], [`value`] | deriving a value from reports, and validating a proposed one |
+//! | [`vote_keeper`] | counting votes and tracking views |
 //! | [`agree`] | proposals and the two phases |
-//! | [`views`] | when a view has taken too long, and view changes |
-//! | [`unlock`] | contested slots |
-//! | [`execute`] | a decided cut moves the ledger |
-//! | [`header`] | the snapshot header that follows from it |
+//! | [`views`] | view timeouts and view changes |
+//! | [`unlock`] | deciding slots at which a payer has signed two payments |
+//! | [`execute`] | applying a decided cut to the ledger |
+//! | [`header`] | signing and certifying the snapshot header |
 //! | [`close`] | new keys for a seat, new rules |
 
 pub(crate) mod agree;
@@ -48,30 +54,33 @@ use smt_types::{
 use std::collections::{BTreeMap, BTreeSet};
 use vote_keeper::VoteKeeper;
 
-/// Own headers without a quorum that are kept and repeated. A shard that far behind has lost its
-/// quorum anyway.
+/// The most headers of ours without a quorum that are kept and retransmitted. A shard that is
+/// further behind has lost its quorum anyway.
 const OPEN_HEADERS_MAX: usize = 256;
 
-/// The times of the current view.
+/// The timing of the current view.
 #[derive(Clone, Copy, Debug, Default)]
 struct ViewTimer {
-    /// Since when a quorum has been in the view. Until then nobody could have proposed.
+    /// When a quorum reached the view. The timeout starts then, because no proposal was possible
+    /// before.
     quorum_at: Option<u64>,
     /// When this replica last sent its messages for the view.
     sent_at: u64,
-    /// When [`Timer::View`] is due. Earlier ones are stale.
+    /// When [`Timer::View`] is due. A view timer that fires earlier is stale.
     due: u64,
 }
 
-/// A header of ours that has no quorum yet.
+/// A header that this replica has computed, and that lacks a quorum of signatures so far.
 #[derive(Clone, Debug)]
 pub(crate) struct OpenHeader {
     pub(crate) header: SnapshotHeader,
     pub(crate) changes: LinkChanges,
     pub(crate) signed: Option<SignedHeader>,
-    /// Payments of its cut, reported as snapshotted when it is certified.
+    /// The payments of the header's cut, with their positions. They are reported as snapshotted
+    /// once the header is certified.
     pub(crate) joined: Vec<(PaymentId, (Digest, u16))>,
-    /// When its cut was executed: at first signatures are on their way.
+    /// When the header's cut was executed. Signatures are not requested right after that, because
+    /// they are probably in flight.
     pub(crate) since: u64,
 }
 
@@ -90,59 +99,65 @@ impl From<stored::StoredHeader> for OpenHeader {
 /// All state of the epoch cut.
 #[derive(Clone, Debug)]
 pub(crate) struct EpochState {
-    /// The newest cut executed.
+    /// The epoch of the newest executed cut.
     pub(crate) decided: Epoch,
-    /// Digest of its value.
+    /// The digest of the newest executed cut's value.
     pub(crate) base: Digest,
-    /// Its header.
+    /// The header of the newest executed cut.
     pub(crate) header: SnapshotHeader,
-    /// When the last first report was signed, or the replica started.
+    /// When this replica last signed its first report of an epoch, or when it started.
     pub(crate) last_report_at: u64,
-    /// When the early cuts so far no longer count against further ones.
+    /// The state of the rate limit on early cuts, which start before their epoch is due. This is
+    /// the time at which the early cuts made so far no longer count against the limit.
     early_cuts_paid_at: u64,
     view_timer: ViewTimer,
-    /// Votes and views of epoch `decided` + 1.
+    /// The votes and views of the cut in progress.
     pub(crate) keeper: VoteKeeper,
-    /// Newest report per replica for epoch `decided` + 1.
+    /// Each replica's newest report for the cut in progress.
     pub(crate) reports: BTreeMap<ReplicaIndex, Report>,
-    /// Reports for the epoch after, from replicas that are ahead.
+    /// The reports for the cut after the one in progress, from replicas that are ahead of us.
     pub(crate) early: BTreeMap<ReplicaIndex, Report>,
     pub(crate) proposals: BTreeMap<View, Proposal>,
     pub(crate) values: BTreeMap<Digest, CutValue>,
     /// A decided value that is not executed yet.
     pub(crate) decision: Option<Decision>,
-    /// What its cut owes the index. There while it is executed; before that, batches or credits are
-    /// missing here.
+    /// The index rows that still have to be written for the decided cut. This is set only while
+    /// that cut is being executed. A cut can be decided without being executed, because execution
+    /// does not start while batches or credits are missing.
     executing: Option<Owed>,
-    /// Newest epoch that anybody has claimed to be decided.
+    /// The newest epoch that a peer claims to be decided, with or without proof.
     pub(crate) claimed: Epoch,
-    /// Newest epoch of which a header with its quorum has been seen.
+    /// The newest epoch for which this replica has seen a certified header.
     pub(crate) shown: Epoch,
-    /// [`Timer::Propose`] is armed.
+    /// Whether [`Timer::Propose`] is armed.
     pub(crate) propose_armed: bool,
-    /// Do not look at the reports before this time, unless another one comes.
+    /// The time before which the proposer does not check the reports again, unless a new one
+    /// arrives.
     pub(crate) propose_at: u64,
-    /// The first entry of a view's proposal that was not held here when last looked at.
+    /// The first batch in a view's proposal that this replica lacked when it last checked.
     pub(crate) lacking: Option<(View, BatchBits)>,
-    /// Own headers without quorum.
+    /// Our headers that lack a quorum of signatures.
     pub(crate) open_headers: BTreeMap<Epoch, OpenHeader>,
-    /// Header signatures of the other members, by epoch.
+    /// The other members' signatures of headers, by epoch.
     pub(crate) header_signatures: BTreeMap<Epoch, BTreeMap<ReplicaIndex, SignedHeader>>,
-    /// Certified headers waiting to be published if nobody else does.
+    /// The epochs of certified headers that this replica will publish unless another one does so
+    /// first.
     pub(crate) unpublished: BTreeSet<Epoch>,
-    /// What this replica's operator approves.
+    /// The reconfigurations that this replica's operator approves.
     pub(crate) approved: Vec<Reconfiguration>,
-    /// Epoch and approvals of each member's newest report. Only operators read this.
+    /// The epoch and the approvals of each member's newest report. They are kept only to inform
+    /// operators.
     pub(crate) reported: BTreeMap<ReplicaIndex, (Epoch, Vec<Reconfiguration>)>,
-    /// When each member last sent a report here, in time for its cut or not. A member repeats its
-    /// report until the cut is made, so this shows who still signs even in a shard without a
-    /// quorum. It includes this replica.
+    /// When each member, including this replica, last sent a report, even one that was too late for
+    /// its cut. Members retransmit their reports until the cut is decided, so this tells which of
+    /// them are still signing, even in a shard without a quorum.
     pub(crate) reported_at: BTreeMap<ReplicaIndex, u64>,
-    /// What a cut has announced and does not hold yet.
+    /// The reconfiguration that a cut has announced and that has not taken effect yet.
     pub(crate) announced: Option<Reconfiguration>,
-    /// The shard's cuts have stopped.
+    /// Whether a fork has stopped the shard's cuts.
     pub(crate) forked: bool,
-    /// This replica has computed another state for an agreed value: it signs no more headers.
+    /// Whether this replica's state differs from the one that a quorum has agreed on. If so, it
+    /// signs no more headers.
     pub(crate) diverged: bool,
 }
 
@@ -179,23 +194,25 @@ impl EpochState {
         }
     }
 
-    /// The epoch to be cut next.
+    /// Returns the epoch of the cut in progress.
     pub(crate) fn current(&self) -> Epoch {
         Epoch(self.decided.0.saturating_add(1))
     }
 
-    /// The lowest epoch for which replica `me`, this one, has signed no report.
+    /// Returns the lowest epoch for which this replica, `me`, has signed no report.
     fn open_epoch(&self, me: ReplicaIndex) -> Epoch {
         let is_closed = self.reports.contains_key(&me) && !planted(Bug::KeepEpochOpen);
         Epoch(self.current().0.saturating_add(u64::from(is_closed)))
     }
 
-    /// Forgets everything about the epoch that has just been decided.
+    /// Resets the state for the next cut, and takes over the reports that have arrived for it
+    /// early.
     fn begin_next(&mut self, id: &Identity) {
         self.keeper.clear();
         self.view_timer = ViewTimer::default();
         let mut reports = std::mem::take(&mut self.early);
-        // A report that cannot join would spoil a proposal.
+        // Drop the reports that cannot be part of this cut, because they would invalidate our
+        // proposal.
         reports.retain(|_, report| {
             report.base == self.base && self.admits(id, report) && !self.is_closed(id)
         });
@@ -208,13 +225,14 @@ impl EpochState {
         self.lacking = None;
     }
 
-    /// The next committee has taken over.
+    /// Resets the state after the next committee has taken over.
     fn begin_committee(&mut self, cx: &mut Cx<'_>) {
         self.keeper = VoteKeeper::new(&cx.id.committee, cx.me().replica);
         self.early.clear();
         self.reported.clear();
         self.reported_at.clear();
-        // A fetched state may be later than the closing cut, and have an announcement of its own.
+        // A state that was fetched from peers may be newer than the closing cut, and may contain a
+        // new announcement.
         self.announced =
             stored::decision(cx.reader, self.decided).and_then(|decision| decision.value.announced);
         self.limit_signing(cx);
@@ -245,24 +263,25 @@ impl EpochState {
         self.early.get(&replica).or_else(|| self.reports.get(&replica)).cloned()
     }
 
-    /// Whether a record of `epoch` matters now. If not, its sender gets the decision that it lacks,
-    /// or this replica asks for those that it lacks itself.
+    /// Returns whether a record of `epoch` belongs to the cut in progress. If the record is older,
+    /// this sends the decision to its sender. If it is newer, this replica requests the decisions
+    /// that it has missed.
     fn is_current(&mut self, cx: &mut Cx<'_>, from: NodeId, epoch: Epoch) -> bool {
         if epoch < self.current() {
             cx.ignore(Ignored::Decided);
             send_decision(cx, from, epoch);
         } else if epoch > self.current() {
             cx.ignore(Ignored::Early);
-            self.fell_behind(cx, Epoch(epoch.0.saturating_sub(1)));
+            self.note_claimed_epoch(cx, Epoch(epoch.0.saturating_sub(1)));
         } else if self.is_closed(cx.id) {
             cx.ignore(Ignored::OtherCommittee);
         }
         epoch == self.current() && !self.is_closed(cx.id)
     }
 
-    /// Somebody claims that cuts up to `decided` are decided. An unproven claim costs a request and
-    /// decides nothing.
-    pub(crate) fn fell_behind(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
+    /// Records a peer's claim that the cuts up to `decided` are decided. The claim needs no proof,
+    /// because it only triggers a request.
+    pub(crate) fn note_claimed_epoch(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
         if decided > self.claimed {
             self.claimed = decided;
             cx.ask_soon();
@@ -273,9 +292,13 @@ impl EpochState {
         self.proposer(id, view) == id.node.replica
     }
 
-    /// What decides the cut now: the decided value, or the one proposed in this view with its
-    /// reports. Before that all reports, for the proposer.
-    fn under_way(&self, id: &Identity) -> (Option<&CutValue>, Vec<&Report>) {
+    /// Returns the value and the reports that the cut in progress depends on:
+    ///
+    /// - If the cut is decided, its value and no reports.
+    /// - Otherwise, the value and the reports of the current view's proposal.
+    /// - If there is no proposal yet, no value. The reports are all those received if this replica
+    ///   is the proposer, and none otherwise.
+    fn in_progress(&self, id: &Identity) -> (Option<&CutValue>, Vec<&Report>) {
         let view = self.keeper.view();
         if let Some(decision) = &self.decision {
             (Some(&decision.value), Vec::new())
@@ -287,8 +310,9 @@ impl EpochState {
         }
     }
 
-    /// The proposer of the value under way. It holds all that the value names, so it is asked
-    /// first, whoever has reported that.
+    /// Returns the proposer of the current view's proposal, while the cut is undecided. The
+    /// proposer has everything that its value names, so missing data is requested from it first, no
+    /// matter who reported it.
     pub(crate) fn holder(&self) -> Option<ReplicaIndex> {
         self.proposals
             .get(&self.keeper.view())
@@ -296,21 +320,21 @@ impl EpochState {
             .map(|proposal| proposal.replica)
     }
 
-    /// Whether the cut under way may wait for entries of the log.
+    /// Returns whether the cut in progress may be waiting for log entries.
     pub(crate) fn waits_for_log(&self) -> bool {
         self.decision.is_some() || !self.reports.is_empty()
     }
 
-    /// Points of the log that the cut under way names.
+    /// Returns the points of the log that the cut in progress names.
     pub(crate) fn named_entries(&self, cx: &Cx<'_>) -> impl Iterator<Item = LogPoint> + use<> {
-        let (value, reports) = self.under_way(cx.id);
+        let (value, reports) = self.in_progress(cx.id);
         let value = value.map(|value| value.log.end);
         let all: Vec<LogPoint> =
             value.into_iter().chain(reports.iter().map(|report| report.log)).collect();
         all.into_iter()
     }
 
-    /// What the cut under way needs of the log.
+    /// Returns which log entries the cut in progress needs.
     pub(crate) fn wanted_entries(&self, cx: &Cx<'_>) -> Wanted {
         let last = self.named_entries(cx).map(|point| point.position).max().unwrap_or(0);
         let has_tried_all =
@@ -318,9 +342,10 @@ impl EpochState {
         Wanted { last, at_any_time: has_tried_all && cx.id.is_pair_enough() }
     }
 
-    /// Whether the cut under way names a batch, by its [key](BatchBits::key).
+    /// Returns whether the cut in progress names the batch with this [key](BatchBits::key), and
+    /// whether that cut is decided.
     pub(crate) fn need_for(&self, id: &Identity, key: (ReplicaIndex, BatchNumber, Digest)) -> Need {
-        let (value, reports) = self.under_way(id);
+        let (value, reports) = self.in_progress(id);
         let mut lists = value
             .map(|value| &*value.bits)
             .into_iter()
@@ -332,10 +357,10 @@ impl EpochState {
         }
     }
 
-    /// Credits that the cut under way names: those of its value, or before there is one, those that
-    /// the proposer finds in reports.
+    /// Returns the incoming credits that the cut in progress names. They are those of its value or,
+    /// for a proposer that has no value yet, those in the reports.
     pub(crate) fn named_sources(&self, cx: &Cx<'_>) -> Vec<Named> {
-        let (value, reports) = self.under_way(cx.id);
+        let (value, reports) = self.in_progress(cx.id);
         let proposal = self.proposals.get(&self.keeper.view());
         let mut named = Vec::new();
         for point in value.iter().flat_map(|value| value.consumed.iter()) {
@@ -354,10 +379,10 @@ impl EpochState {
         named
     }
 
-    /// What this replica lacks to go on with the cut: decisions, batches as far as they are
-    /// certified elsewhere, and signatures for its own headers.
+    /// Appends to `missing` what this replica must fetch to advance the cut: decisions, batches
+    /// with their certificates, and signatures for its own headers.
     pub(crate) fn missing(&self, cx: &Cx<'_>, certify: &Certify, missing: &mut Vec<Missing>) {
-        let (value, reports) = self.under_way(cx.id);
+        let (value, reports) = self.in_progress(cx.id);
         if let Some(decision) = &self.decision {
             let lacking = decision
                 .value
@@ -374,7 +399,8 @@ impl EpochState {
             for (bits, by) in reported.chain(proposed) {
                 let lacking: Vec<&BatchBits> =
                     bits.iter().filter(|entry| !certify.holds_entry(entry)).collect();
-                // Old payments are not requested, because others may have forgotten them.
+                // If a report or value lists payments that an earlier cut has already decided,
+                // request none of its batches. Peers may have dropped those batches.
                 if !lacking.iter().any(|entry| certify.is_stale(cx, entry)) {
                     missing.extend(lacking.iter().map(|entry| (Ask::Batch(entry.header), by)));
                 }
@@ -389,14 +415,15 @@ impl EpochState {
         }
     }
 
-    /// A union with two payments at one slot: the shard's cuts stop.
+    /// Stops the shard's cuts if `error` means that a value has two payments at one slot, which
+    /// proves a fork.
     fn note_fork(&mut self, cx: &mut Cx<'_>, error: &CutError) {
         if matches!(error, CutError::TwoAtSlot { .. }) {
             self.stop_cuts(cx, error.to_string());
         }
     }
 
-    /// The shard is forked: its cuts stop.
+    /// Stops the shard's cuts because of a fork, and reports that once.
     fn stop_cuts(&mut self, cx: &mut Cx<'_>, reason: String) {
         if !self.forked {
             self.forked = true;
@@ -404,14 +431,15 @@ impl EpochState {
         }
     }
 
-    /// A quorum has agreed on what does not fit this replica's state: it never votes again.
+    /// Stops voting for good, because a quorum has agreed on something that contradicts this
+    /// replica's state.
     fn diverge(&mut self, cx: &mut Cx<'_>, reason: &str) {
         self.diverged = true;
         cx.stop_voting(reason.to_owned());
     }
 
-    /// After a start: reads the newest cut, own headers without quorum, and what this replica has
-    /// signed for the open epoch.
+    /// Restores the state after a start: the newest cut, our headers that lack a quorum, and the
+    /// records that this replica has signed for the cut in progress.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>, certify: &mut Certify) {
         let me = cx.me().replica;
         let decided = cx.ledger.epoch();
@@ -423,8 +451,8 @@ impl EpochState {
             self.base = decision.value.digest();
             cx.clocks.execute(cx.now, &decision);
             self.header = stored.header.clone();
-            // After a closing cut, the announcement before it holds until the next committee takes
-            // over.
+            // After a closing cut, the announcement of the cut before it stays in force until the
+            // next committee takes over.
             let is_closing = self.header.is_closing() && self.header.is_of(&cx.id.committee);
             let announcing = if is_closing {
                 stored::decision(cx.reader, Epoch(decided.0.saturating_sub(1)))
@@ -433,12 +461,14 @@ impl EpochState {
             };
             self.announced = announcing.and_then(|decision| decision.value.announced);
         }
-        // Records of a later committee are ignored, so they do not show that this replica is
-        // behind.
+        // Find out whether this replica is behind. It ignores messages of a later committee, so it
+        // would not learn that from its peers. But a stored hand-over proves that the cuts up to
+        // its epoch are decided.
         self.claimed = stored::hand_overs(cx.reader, cx.me().shard)
             .pop()
             .map_or(Epoch(0), |last| last.header.epoch);
-        // The last crash may have taken certificates of any of these.
+        // Reload our recent headers that are not stored as certified. The last crash may have lost
+        // the quorum's signatures for any of them.
         let oldest = decided.0.saturating_sub(OPEN_HEADERS_MAX as u64).saturating_add(1).max(1);
         for epoch in (oldest..=decided.0).map(Epoch) {
             if stored::header(cx.reader, cx.me().shard, epoch).is_some() {
@@ -477,25 +507,30 @@ impl EpochState {
     }
 }
 
-/// The entries that the cut under way names.
+/// The log entries that the cut in progress names.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wanted {
-    /// The last position among them.
+    /// The highest position that the cut names.
     pub(crate) last: u64,
-    /// Whether they are taken however far ahead their stamps are. A triad's sequencer reports
-    /// entries that may be final at a replica that is down, and its clock may have been wrong when
-    /// it made them. If no proposer has managed a cut without that report, they have to count.
+    /// Whether to accept the entries however far ahead their stamps are.
+    ///
+    /// In a triad, the sequencer's clock may have been wrong when it made some entries. Those
+    /// entries may be final at a replica that is now down, and the sequencer's report names them.
+    /// The cut is first tried without that report. Once every proposer has failed at this,
+    /// accepting the entries is the only way forward.
     pub(crate) at_any_time: bool,
 }
 
-/// The longest epoch of a shard whose time is ahead, microseconds.
+/// The longest epoch while the shard's time is ahead of the wall clock, in microseconds.
 const AHEAD_EPOCH_US: u64 = 1_000_000;
 
-/// Epochs start together: at multiples of their length on the wall clock. The clock only paces
-/// them; their numbers are consecutive.
+/// Arms the timer for the start of the next epoch. Epochs start at multiples of their length on the
+/// wall clock, so all replicas start them together. The clock only paces the epochs, whose numbers
+/// are always consecutive.
 pub(crate) fn schedule(cx: &mut Cx<'_>) {
-    // While the shard's time is ahead, only cuts advance it, and the budget holds no more than a
-    // second.
+    // The shard's time, the stamp of its newest cut, may be ahead of the wall clock. It then
+    // advances only with cuts, so the objects' budget is refilled only once per epoch. The budget
+    // holds at most one second's worth, so an epoch must not last longer than a second.
     let longest = if is_ahead(cx.clocks.cut_us(), cx.now) { AHEAD_EPOCH_US } else { u64::MAX };
     let length = cx.id.params.epoch_us.clamp(1, longest);
     let next = cx.now.checked_div(length).unwrap_or(0).saturating_add(1).saturating_mul(length);

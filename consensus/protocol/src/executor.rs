@@ -1,8 +1,9 @@
-//! Programs run outside the core, so that payments never wait for them (protocol.md 9.4).
+//! The interface to the executor, which runs programs outside the core so that payments never wait
+//! for them (protocol.md 9.4).
 //!
-//! The core hands its driver a [`Job`]: a copy of the live objects, and final entries. The driver
-//! runs it on any thread and returns the [`Results`] as an input. A replica has one job out at a
-//! time, and ignores results that it does not wait for.
+//! The core hands its driver a [`Job`]: a copy of the objects' current state, and final entries of
+//! the log. The driver runs it on any thread and returns the [`Results`] as an input. A replica has
+//! one job outstanding at a time, and ignores the results of any other.
 
 use crate::ports::{Column, Executed, ObjectChanges, Ran, Runner, Write};
 use crate::stored;
@@ -13,15 +14,15 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-/// Determines a job's results, whichever life of a replica has made it: the log decides the
-/// entries, and the cuts the arrivals.
+/// Identifies a job. Jobs with the same id have the same results, even across restarts, because the
+/// log determines the entries and the cuts determine the incoming messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct JobId {
-    /// The newest cut that the copy has seen.
+    /// The newest cut that the job's copy of the state includes.
     pub epoch: Epoch,
-    /// Position of the first entry.
+    /// The position of the job's first entry.
     pub first: u64,
-    /// Position of the last one.
+    /// The position of the job's last entry.
     pub last: u64,
 }
 
@@ -33,25 +34,25 @@ pub struct Job {
     pub(crate) entries: Vec<Arc<Entry>>,
 }
 
-/// What the first entries of a job have done.
+/// The results of a job. They may cover only its first entries.
 #[derive(Clone)]
 pub struct Results {
     pub(crate) id: JobId,
     pub(crate) entries: Vec<(Arc<Entry>, Executed)>,
-    /// The rows of their outcomes.
+    /// The writes that store the outcomes of the entries.
     pub(crate) writes: Vec<Write>,
     pub(crate) objects: ObjectChanges,
 }
 
 impl Job {
-    /// Which job this is.
+    /// Returns the job's id.
     #[must_use]
     pub fn id(&self) -> JobId {
         self.id
     }
 
-    /// Runs the first entry, and further ones while that takes no more than some milliseconds'
-    /// fuel. A pure function.
+    /// Runs the first entry, and further ones until a few milliseconds' worth of fuel is used. This
+    /// is a pure function.
     #[must_use]
     pub fn run(&self) -> Results {
         let (executed, objects) = self.runner.run(&self.entries);
@@ -90,7 +91,7 @@ impl Job {
 }
 
 impl Results {
-    /// The entries that have run, and what came of each.
+    /// Returns the entries that have run, each with its results.
     #[must_use]
     pub fn entries(&self) -> &[(Arc<Entry>, Executed)] {
         &self.entries

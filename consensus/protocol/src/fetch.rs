@@ -1,9 +1,12 @@
 //! Fetches missing data from peers (protocol.md 5.4).
 //!
-//! Each round computes from the state what is missing
+//! Each *round* computes from the state what is missing
 //! ([`Parts::missing`](crate::parts::Parts::missing)), so nothing is forgotten, and nothing that
 //! has arrived is requested again. Responses are ordinary messages, and are verified like any
 //! other.
+//!
+//! A *hint* records that a peer has mentioned a batch which this replica lacks, or lacks votes for.
+//! A *claimant* is a peer that claims to have a missing item.
 
 use crate::context::{Cx, Identity};
 use crate::planted::{Bug, planted};
@@ -14,43 +17,45 @@ use smt_types::vote::{Applied, Certificate};
 use smt_types::{CutValue, Digest, ReplicaIndex};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Requests to one replica in one round: an answer may be a whole batch.
+/// The most requests to one replica in one round, given that each answer may be a full batch.
 const ASKED_OF_EACH: usize = 16;
 
-/// The same for the small batches of a decided cut. A replica that catches up must fetch them
-/// faster than a shard can make them.
+/// The most requests to one replica in one round for small batches of a decided cut. A replica that
+/// is catching up must fetch them faster than its shard can make them.
 const SMALL_OF_EACH: usize = 256;
 
-/// Times that everybody has been asked before the wait stops to double.
+/// The most times that the delay between requests for one item doubles. It doubles after each pass
+/// over all peers that may have the item.
 const DOUBLINGS: usize = 5;
 
-/// Longest time until everybody has been asked once more, in `ask_us`. Only one may have it, and a
-/// long outage must not delay the answer.
+/// The longest that it may take to ask every peer that may have an item once, as a multiple of
+/// `ask_us`. Perhaps only one peer has the item. Without this cap, the backoff after a long outage
+/// would delay reaching that peer.
 const ROUND_MAX: u64 = 32;
 
-/// Batches that one replica may make this one look for at a time by naming them.
+/// The most hints that one replica can cause at a time.
 const HINTS_OF_EACH: usize = 32;
 
-/// How long a batch is looked for that only a hint names, microseconds.
+/// How long a hint lasts, in microseconds.
 const HINT_US: u64 = 10_000_000;
 
-/// Something that is missing, and who of the own shard claims to have it.
+/// The request for a missing item, and the replica of our shard that claims to have it, if any.
 pub(crate) type Missing = (Ask, Option<ReplicaIndex>);
 
 /// An open request.
 #[derive(Clone, Copy, Debug, Default)]
 struct Request {
-    /// The next to be asked, among those who may have it.
+    /// The peer to ask next, as an index into those that may have the item.
     next: usize,
-    /// Who has last claimed to have it.
+    /// The replica that last claimed to have the item.
     claimant: Option<ReplicaIndex>,
-    /// How many were asked.
+    /// How often the request has been sent.
     asked: usize,
-    /// Not before this time.
+    /// The earliest time at which the request is sent again.
     due: u64,
 }
 
-/// A batch that somebody has named outside of a cut.
+/// A batch that a peer has mentioned outside of a cut.
 #[derive(Clone, Debug)]
 struct Hint {
     by: ReplicaIndex,
@@ -58,7 +63,7 @@ struct Hint {
     early: Early,
 }
 
-/// Records of a batch that came before it.
+/// The records for a batch that have arrived before the batch itself.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Early {
     pub(crate) certificate: Option<Certificate>,
@@ -66,7 +71,8 @@ pub(crate) struct Early {
 }
 
 impl Early {
-    /// Whether they show that all of a batch of `count` payments is certified and final.
+    /// Returns whether these records prove that all `count` payments of the batch are certified and
+    /// final.
     pub(crate) fn is_final(&self, count: u16, quorum: usize) -> bool {
         self.applied
             .values()
@@ -85,13 +91,13 @@ impl Early {
 pub(crate) struct Fetcher {
     open: BTreeMap<Ask, Request>,
     hints: BTreeMap<Digest, Hint>,
-    /// The replica of the own shard that sent the newest message, and so is probably up.
+    /// The replica of our shard that sent the newest message, and so is probably up.
     heard: Option<ReplicaIndex>,
 }
 
 impl Fetcher {
-    /// `by` knows more of a batch than this replica does. Returns the place for its records, if
-    /// there is room for the hint.
+    /// Records that replica `by` knows more about a batch than we do. Returns the buffer for the
+    /// batch's early records, or `None` if `by` has reached its limit of hints.
     pub(crate) fn hint(
         &mut self,
         cx: &mut Cx<'_>,
@@ -103,24 +109,25 @@ impl Fetcher {
         (has_room || self.hints.contains_key(&batch)).then(|| self.expect(cx.now, by, batch))
     }
 
-    /// The same without a limit, for a certified batch that the cut under way names.
+    /// Records a hint regardless of the limit per replica, for a certified batch that the cut in
+    /// progress names. Returns the buffer for the batch's early records.
     pub(crate) fn expect(&mut self, now: u64, by: ReplicaIndex, batch: Digest) -> &mut Early {
         let new = || Hint { by, until: now.saturating_add(HINT_US), early: Early::default() };
         &mut self.hints.entry(batch).or_insert_with(new).early
     }
 
-    /// The certificate that came before a batch.
+    /// Returns the certificate that has arrived before its batch, if any.
     pub(crate) fn early_certificate(&self, batch: &Digest) -> Option<&Certificate> {
         self.hints.get(batch)?.early.certificate.as_ref()
     }
 
-    /// The records that came before a batch.
+    /// Removes and returns the records that have arrived before their batch.
     pub(crate) fn take_early(&mut self, batch: &Digest) -> Early {
         self.hints.get_mut(batch).map(|hint| std::mem::take(&mut hint.early)).unwrap_or_default()
     }
 
-    /// Nothing is missing of a batch any more. Its hint makes room at once: a backlog brings many
-    /// between two rounds.
+    /// Drops the hint for a batch that needs no more fetching. This frees its place at once,
+    /// because a backlog can bring many hints between two rounds.
     pub(crate) fn drop_hint(&mut self, batch: &Digest) {
         self.hints.remove(batch);
     }
@@ -129,18 +136,18 @@ impl Fetcher {
         self.heard = Some(replica);
     }
 
-    /// Drops hints that are old, or of batches that are not `wanted` any more.
+    /// Drops the hints that have expired or whose batches are no longer `wanted`.
     pub(crate) fn drop_hints(&mut self, now: u64, wanted: impl Fn(&Digest) -> bool) {
         self.hints.retain(|digest, hint| now < hint.until && wanted(digest));
     }
 
-    /// The batches that hints name.
+    /// Returns a request for each hinted batch.
     pub(crate) fn hinted(&self) -> impl Iterator<Item = Missing> {
         self.hints.iter().map(|(digest, hint)| (Ask::Batch(*digest), Some(hint.by)))
     }
 
-    /// One round: asks for each of `missing`, most urgent first, whose time has come. `decided`:
-    /// the cut that waits for some of it.
+    /// Runs one round: sends each request in `missing` that is due. `missing` lists the most urgent
+    /// items first. `decided` is the value of a decided cut that waits for some of them.
     pub(crate) fn ask(
         &mut self,
         cx: &mut Cx<'_>,
@@ -155,8 +162,8 @@ impl Fetcher {
         let mut shares = Shares { used: BTreeMap::new(), sizes: sizes.collect() };
         let mut known = BTreeSet::new();
         missing.retain(|(ask, _)| known.insert(ask.clone()));
-        // One of each claimant in turn: one that names many things that do not exist must not delay
-        // the others.
+        // Interleave the claimants' items, so that one which names many items that do not exist
+        // cannot delay the others.
         let mut turns: BTreeMap<Option<ReplicaIndex>, usize> = BTreeMap::new();
         missing.sort_by_cached_key(|(_, hint)| {
             let turn = turns.entry(*hint).or_default();
@@ -165,8 +172,9 @@ impl Fetcher {
         });
         for (ask, hint) in missing {
             let mut request = before.remove(&ask);
-            // A new claimant is asked at once, and the turns of the others go on: a liar's earlier
-            // claim must not have used up the time.
+            // If another peer now claims to have the item, ask it at once, without changing whose
+            // turn is next. Otherwise a Byzantine peer could claim the item first and never send
+            // it, and so use up the time that we have for fetching.
             if let Some((known, claimant)) =
                 request.as_mut().zip(hint.map(|replica| cx.id.peer(replica)))
                 && known.claimant != hint
@@ -191,17 +199,18 @@ impl Fetcher {
     }
 }
 
-/// How much each replica has been asked for in one round, in payments.
+/// How much has been requested from each replica in this round, measured in payments.
 struct Shares {
     used: BTreeMap<NodeId, usize>,
-    /// The sizes of batches that a quorum vouches for. Every other answer counts as a full batch.
+    /// The sizes of the batches that a decided cut names, which can be trusted. Every other answer
+    /// counts as a full batch.
     sizes: BTreeMap<Digest, u16>,
 }
 
 impl Shares {
     const OF_EACH: usize = ASKED_OF_EACH * MAX_BATCH_PAYMENTS as usize;
 
-    /// Counts a request to `holder`, unless it has been asked enough.
+    /// Charges a request to `holder`'s quota for this round, and returns whether it fits.
     fn take(&mut self, holder: NodeId, ask: &Ask) -> bool {
         let known =
             if let Ask::Batch(digest) = ask { self.sizes.get(digest).copied() } else { None };
@@ -213,8 +222,8 @@ impl Shares {
     }
 }
 
-/// Asks the next who may have it and has not been asked too much in this round. A new request goes
-/// to `first`.
+/// Sends a request to the next peer that may have the item and has quota left in this round, and
+/// returns the request's new state. A new request goes to `first`.
 fn send_request(
     cx: &mut Cx<'_>,
     ask: &Ask,
@@ -224,7 +233,7 @@ fn send_request(
 ) -> Request {
     let ask_us = cx.id.params.ask_us;
     if matches!(ask, Ask::Records | Ask::RecordsIn(_)) {
-        // A quorum has to answer, and everybody may have evidence.
+        // Broadcast this request, because a quorum has to answer it and any peer may have evidence.
         cx.broadcast(Message::Ask(ask.clone()));
         return Request {
             due: cx.now.saturating_add(cx.wait_us(Wait::Records)),
@@ -249,8 +258,9 @@ fn send_request(
         request.asked.saturating_sub(1).checked_div(holders.len()).unwrap_or(0).min(DOUBLINGS);
     let longest =
         ask_us.saturating_mul(ROUND_MAX).checked_div(holders.len() as u64).unwrap_or(ask_us);
-    // A follower's driver repeats no request that is under way. So only those that it has dropped
-    // go out again, and they need not wait.
+    // A follower ignores the round trip here. Its driver never repeats a request that is still in
+    // flight, so resending early is harmless. Only requests that the driver has dropped are really
+    // sent again, and those should not wait long.
     let round_trip = if cx.me().is_follower() { RoundTrip::default() } else { cx.round_trip() };
     request.due = cx
         .now
@@ -258,12 +268,12 @@ fn send_request(
     request
 }
 
-/// Everybody who may have it, always in the same order. First those whom a replica of a large
-/// network is connected to.
+/// Returns all peers that may be able to answer `ask`, always in the same order. The peers that a
+/// replica of a large network stays connected to come first.
 fn holders(id: &Identity, ask: &Ask) -> Vec<NodeId> {
     let NodeId { shard: here, replica: me } = id.node;
     let source = match ask {
-        // A follower is connected to no replica that it could rely on in another shard.
+        // A follower asks only its own shard, because it has no reliable connection to any other.
         _ if id.node.is_follower() => here,
         Ask::Credits { source: shard, .. }
         | Ask::Chain { source: shard, .. }

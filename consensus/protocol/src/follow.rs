@@ -1,10 +1,10 @@
-//! Answers to followers, read from the store of any replica.
+//! Serves followers' requests from the store of any replica.
 //!
 //! A follower is a [`Replica`](crate::Replica) without a seat in the committee
-//! ([`NodeId::follower`](smt_types::message::NodeId::follower)): it signs nothing, and nobody sends
-//! it anything unasked. It gets whole cuts from a stream ([`cut`]), as a replica does that was
-//! away, and requests whatever else it lacks ([`answer`]). Both are read from stored records alone,
-//! so they take no time of the replica's thread.
+//! ([`NodeId::follower`](smt_types::message::NodeId::follower)). It signs nothing and receives no
+//! broadcasts. It fetches whole cuts as a stream ([`cut`]), like a replica that has been offline,
+//! and requests whatever else it lacks ([`answer`]). Both functions read only stored records, so
+//! they need not run on the replica's thread.
 
 use crate::config::ANSWER_BYTES;
 use crate::ports::{Column, Reader};
@@ -14,11 +14,11 @@ use smt_types::cut::Decision;
 use smt_types::message::{Ask, Message, Time};
 use smt_types::{Digest, Epoch, ShardAddress};
 
-/// Headers in one answer.
+/// The most headers in one answer.
 const HEADERS_MAX: usize = 16;
 
-/// Answers a follower's request to a replica of shard `here`. Empty where there is nothing to say,
-/// and for requests that only replicas ask. `now_us`: the wall clock.
+/// Answers a follower's request to a replica of shard `here`. The answer is empty if the store has
+/// nothing for it, or if only replicas may make that request. `now_us` is the wall clock.
 #[must_use]
 pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -> Vec<Message> {
     match ask {
@@ -95,7 +95,7 @@ pub fn cut(
     Some(parts.into_iter().chain(batches).chain([Part::Header]).skip(skip).filter_map(read))
 }
 
-/// One message of a cut, or the key of its row.
+/// One message of a cut, or the key by which it can be read from the store.
 enum Part {
     Decision(Box<Decision>),
     Chain(ChainPart),
@@ -104,8 +104,8 @@ enum Part {
     Header,
 }
 
-/// The parcels from `source` that end at the counts `ends`, the last stretch first, because that is
-/// how a receiver verifies them.
+/// Returns the parcels of credits from `source` that end at the counts `ends`, in consecutive
+/// stretches. The last stretch comes first, because a receiver verifies the chain backwards.
 fn stretches(
     reader: &dyn Reader,
     source: ShardAddress,

@@ -1,15 +1,18 @@
-//! The index: rows that lead from a payment's id, and from its payer and payee, to the batch that
-//! has it.
+//! The index: rows that lead from a payment's id, payer and payee to the batch that contains it.
 //!
-//! Only queries need them, and there are three or more for each payment: written with the cut they
-//! would hold up everything behind it. So a cut writes one row that says which payments it owes
-//! rows for ([`Owed`]). A timer writes those rows afterwards, in slices, and then files the debt as
-//! paid. These writes need no order with others, so a driver may commit them later
-//! ([`is_deferrable`]). Until the store shows the debt as paid, look-ups by id are answered from
-//! memory. Paid debts are kept: by them the rows are found again when an epoch is deleted
-//! ([`crate::prune`]).
+//! Each payment has three or more rows, and only queries need them. Writing them with the cut would
+//! delay everything behind it, so they are written later:
 //!
-//! The rows of payers and payees serve only account histories, so an operator may leave them out
+//! 1. The cut writes a single row, its *debt*, which lists the payments that still need index rows
+//!    ([`Owed`]).
+//! 2. A timer writes those rows in slices. They need no ordering with other writes, so a driver may
+//!    commit them late ([`is_deferrable`]).
+//! 3. After the last slice, the debt is marked as *paid*.
+//!
+//! Until the store has the debt as paid, look-ups by id are answered from memory. Paid debts are
+//! kept, because pruning uses them to find an epoch's rows again ([`crate::prune`]).
+//!
+//! The rows of payers and payees serve only account histories, so an operator may turn them off
 //! ([`Params::account_histories`](crate::Params)).
 
 use crate::context::{Cx, Timer};
@@ -23,13 +26,15 @@ use smt_types::{
 };
 use std::collections::VecDeque;
 
-/// Longest row of [`Column::Unindexed`]: the payments and credits of the largest cut.
+/// The size limit of a row of [`Column::Unindexed`], in bytes. It covers the payments and credits
+/// of the largest cut.
 const MAX_DEBT_BYTES: usize = 512 << 20;
 
-/// Rows of one slice, about: as many as a commit takes in a millisecond or two.
+/// The approximate number of rows in a slice: as many as the store commits in a millisecond or two.
 const SLICE_ROWS: usize = 1024;
 
-/// Wait between slices. It spreads the rows of 30,000 payments over a second.
+/// The pause between two slices, in microseconds. It spreads the rows of 30,000 payments over a
+/// second.
 const PACE_US: u64 = 10_000;
 
 /// The debt of a cut as it is stored. It points to payments and credits, which are stored
@@ -42,7 +47,8 @@ struct Debt {
     /// The payments in the order of their slots, each as an index into `batches` and an index into
     /// that batch.
     payments: Vec<(u16, u16)>,
-    /// For each source, the count of its channel after each parcel that the cut has consumed.
+    /// For each source shard, the number of credits in its channel after each parcel that the cut
+    /// has consumed.
     parcels: Vec<(ShardAddress, Vec<u64>)>,
     /// The payments of this shard's objects.
     paid: Vec<Credit>,
@@ -53,11 +59,11 @@ struct Debt {
 }
 
 impl Debt {
-    /// The debt of a cut, whether it is paid or not. A cut without payments, credits and fees has
-    /// none.
+    /// Reads the debt of a cut, paid or not. A cut without payments, credits and fees has none.
     fn of(reader: &dyn Reader, epoch: Epoch) -> Option<Debt> {
         let key = stored::epoch_key(epoch);
-        // A debt moves from the first column to the second, so this order cannot miss it.
+        // Another thread may move the debt from `Unindexed` to `Indexed` between our two reads. We
+        // read the columns in that same order, so that we cannot miss it.
         let row = [Column::Unindexed, Column::Indexed]
             .into_iter()
             .find_map(|column| reader.get(column, &key))?;
@@ -89,18 +95,19 @@ impl Debt {
     }
 }
 
-/// A payment that joined: what its rows are made of.
+/// The fields of a payment in a cut from which its index rows are made.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct JoinedPayment {
     pub(crate) slot: Slot,
     pub(crate) id: PaymentId,
     pub(crate) payee: Address,
-    /// Number of its batch among those of the cut, and index in it.
+    /// The index of the payment's batch among the cut's batches, and the payment's index in that
+    /// batch.
     pub(crate) position: (u16, u16),
 }
 
-/// Whether a write of a step belongs to the index. A driver may commit such writes after later
-/// steps, but in their own order.
+/// Returns whether a write belongs to the index. A driver may delay such writes past later steps,
+/// but must keep their order among themselves.
 #[must_use]
 pub fn is_deferrable(write: &Write) -> bool {
     match write.column {
@@ -110,28 +117,31 @@ pub fn is_deferrable(write: &Write) -> bool {
     }
 }
 
-/// A row of the index: its kind, and the number of what it is about among the cut's payments,
-/// credits, or payments of objects.
+/// A pending row of the index. The first field is an index into the cut's payments, its credits, or
+/// the payments of its objects, depending on the variant.
 #[derive(Clone, Copy, Debug)]
 enum Row {
     Payment(u32),
     Payer(u32),
     Payee(u32),
     Credit(u32),
-    /// With its number among all that accounts have received in the cut.
+    /// The history row of a credit's payee. The second field numbers it among everything that
+    /// accounts have received in the cut.
     CreditPayee(u32, u32),
-    /// Leads from the id of what an object has sent to the epoch.
+    /// The row that maps the id of an object's payment or message to the epoch.
     Sent(u32),
     ObjectPayer(u32),
-    /// The same.
+    /// The history row of the payee of an object's payment. The second field numbers it among
+    /// everything that accounts have received in the cut.
     ObjectPayee(u32, u32),
-    /// The last that the fee account receives in the cut.
+    /// The history row of the cut's fees, which sorts after everything else that the fee account
+    /// receives in the cut.
     Fees,
-    /// Leads from the id of the fees to the epoch.
+    /// The row that maps the id of the cut's fees to the epoch.
     FeesId,
 }
 
-/// A cut whose rows are not all in the store.
+/// The debt of a cut in memory, while its index rows are not all in the store.
 #[derive(Clone, Debug)]
 pub(crate) struct Owed {
     shard: ShardAddress,
@@ -140,8 +150,8 @@ pub(crate) struct Owed {
     payments: Vec<JoinedPayment>,
     /// The parcels that the cut has consumed, by source.
     consumed: Vec<(ShardAddress, Vec<Parcel>)>,
-    /// Their payments to accounts of this shard, each with its source and number. What the shard
-    /// passes on gets no rows.
+    /// The consumed credits that pay accounts of this shard, each as (source, number, id, payee).
+    /// Credits that the shard only relays get no rows.
     credits: Vec<(ShardAddress, u64, PaymentId, Address)>,
     /// Payments of this shard's objects.
     paid: Vec<Credit>,
@@ -150,8 +160,8 @@ pub(crate) struct Owed {
     has_histories: bool,
     by_id: Table<PaymentId, u32>,
     credited: Table<PaymentId, ()>,
-    /// The rows that are not written, each with the beginning of its key; the smallest last. `None`
-    /// before the first slice.
+    /// The rows that remain to be written, each with the prefix of its key, in descending order. It
+    /// is `None` before the first slice.
     unwritten: Option<Vec<(u64, Row)>>,
 }
 
@@ -202,7 +212,8 @@ impl Owed {
         }
     }
 
-    /// The debt as one row: open in [`Column::Unindexed`], paid in [`Column::Indexed`].
+    /// Returns the write that stores the debt in `column`: [`Column::Unindexed`] while it is open,
+    /// and [`Column::Indexed`] once it is paid.
     pub(crate) fn write(&self, column: Column) -> Write {
         let ends = |parcels: &[Parcel]| parcels.iter().map(|parcel| parcel.after().count).collect();
         let parcels =
@@ -221,7 +232,8 @@ impl Owed {
         stored::put(column, stored::epoch_key(self.epoch), &debt)
     }
 
-    /// Reads a debt back, with all it names. `None` if the row is damaged.
+    /// Decodes a stored debt, and reads the payments and credits that it refers to. Returns `None`
+    /// if the row is damaged.
     pub(crate) fn read(key: &[u8], value: &[u8], reader: &dyn Reader) -> Option<Owed> {
         let epoch = Epoch(u64::from_be_bytes(*key.first_chunk::<8>()?));
         let debt = Debt::from_bytes(value, MAX_DEBT_BYTES).ok()?;
@@ -247,7 +259,7 @@ impl Owed {
         &self.payments
     }
 
-    /// The payments from other shards that it has credited.
+    /// Returns the payments from other shards that this cut has credited.
     pub(crate) fn credits(&self) -> impl Iterator<Item = &Credit> {
         arrived(self.shard, &self.consumed)
             .map(|(_, _, credit)| credit)
@@ -273,7 +285,7 @@ impl Owed {
         Some((*self.batches.get(usize::from(batch))?, index))
     }
 
-    /// Writes the next slice of rows. With the last one it files the debt as paid.
+    /// Writes the next slice of rows, and after the last one marks the debt as paid.
     fn pay(&mut self, mut write: impl FnMut(Write)) {
         if self.slice(&mut write) {
             write(stored::delete(Column::Unindexed, stored::epoch_key(self.epoch)));
@@ -285,9 +297,9 @@ impl Owed {
         self.unwritten.as_ref().is_some_and(Vec::is_empty)
     }
 
-    /// Deletes the next slice of rows. With the last one it deletes the debt and the credits that
-    /// nothing refers to any more, and returns true.
-    pub(crate) fn take_back(&mut self, mut write: impl FnMut(Write)) -> bool {
+    /// Deletes the next slice of this cut's index rows, for pruning. With the last slice it also
+    /// deletes the debt and the credits that the cut consumed, and returns `true`.
+    pub(crate) fn delete_rows(&mut self, mut write: impl FnMut(Write)) -> bool {
         let is_last = self.slice(|row| write(stored::delete(row.column, row.key)));
         if is_last {
             for (source, parcels) in &self.consumed {
@@ -300,13 +312,15 @@ impl Owed {
         is_last
     }
 
-    /// Writes the next slice of rows. Returns whether it was the last.
+    /// Passes the next slice of rows to `write`. Returns whether it was the last.
     fn slice(&mut self, write: impl FnMut(Write)) -> bool {
         let mut rows = self.unwritten.take().unwrap_or_else(|| self.rows());
-        // The rows of one account stay together: its history must not show a part of a cut.
+        // Keep all rows of one account in the same slice, so that its history never shows only part
+        // of a cut.
         let last = rows.get(rows.len().saturating_sub(SLICE_ROWS)).map(|(key, _)| *key);
         let left = rows.partition_point(|(key, _)| Some(*key) > last);
-        // The payments are in another order. See `Table::prefetch` for why this is faster.
+        // Load the payments into the cache first, because the rows visit them in random order.
+        // `Table::prefetch` explains why this is faster.
         let touch = |row: &Row| match row {
             Row::Payment(number) | Row::Payee(number) => {
                 self.payments.get(*number as usize).copied()
@@ -319,8 +333,8 @@ impl Owed {
         left == 0
     }
 
-    /// All rows, descending by column and the first bytes of their keys: a store takes sorted keys
-    /// much faster.
+    /// Returns all rows of the cut, in descending order of column and key prefix. They are sorted
+    /// because a store writes sorted keys much faster.
     fn rows(&self) -> Vec<(u64, Row)> {
         let mut rows = Vec::with_capacity(self.payments.len().saturating_mul(3));
         let mut add = |column: Column, [a, b, c, d, e, f, g, ..]: [u8; 32], row: Row| {
@@ -398,7 +412,8 @@ impl Owed {
             }
             Row::ObjectPayer(number) => {
                 let credit = self.paid.get(number as usize)?;
-                // Not by its seq: a reply has that of its message.
+                // Key the row by the payment's position in the cut rather than by its seq. The seq
+                // need not be unique, because a reply has the seq of the message that it answers.
                 history(
                     stored::paid_key(&credit.payer, epoch, Seq(number.into())),
                     HistoryRow::Paid(credit.clone()),
@@ -429,7 +444,7 @@ pub(crate) struct Index {
 }
 
 impl Index {
-    /// Notes what a cut owes, durably with the cut.
+    /// Records a cut's debt, in the same write as the cut.
     pub(crate) fn owe(&mut self, cx: &mut Cx<'_>, owed: Owed) {
         if owed.payments.is_empty()
             && owed.consumed.is_empty()
@@ -453,7 +468,8 @@ impl Index {
         self.owed.push_back(owed);
     }
 
-    /// Writes the next slice. If several cuts wait, one slice for each.
+    /// Writes the next slices of rows, oldest cut first. It writes as many slices as there are
+    /// waiting cuts.
     pub(crate) fn on_timer(&mut self, cx: &mut Cx<'_>) {
         let is_stored = |owed: &mut Owed| {
             owed.is_paid()
@@ -469,7 +485,8 @@ impl Index {
         }
     }
 
-    /// The batch of a payment that is in a cut: (header digest, index, epoch of its cut).
+    /// Looks up a payment in the executed cuts. Returns its batch's header digest, its index in
+    /// that batch, and the epoch of its cut.
     pub(crate) fn joined(
         &self,
         reader: &dyn Reader,
@@ -478,7 +495,8 @@ impl Index {
         self.joined_unindexed(id).or_else(|| stored::payment(reader, id))
     }
 
-    /// The same for cuts that are not indexed yet.
+    /// Looks up a payment in the cuts that are not indexed yet. Returns its batch's header digest,
+    /// its index in that batch, and the epoch of its cut.
     pub(crate) fn joined_unindexed(&self, id: &PaymentId) -> Option<(Digest, u16, Epoch)> {
         self.owed.iter().find_map(|owed| {
             let number = usize::try_from(*owed.by_id.get(id)?).ok()?;
@@ -492,7 +510,7 @@ impl Index {
         self.owed.iter().find(|owed| owed.credited.contains_key(id)).map(|owed| owed.epoch)
     }
 
-    /// The payment that a cut not indexed yet holds at `slot`.
+    /// Returns the payment at `slot`, if it is in a cut that is not indexed yet.
     pub(crate) fn unindexed_at(&self, slot: &Slot) -> Option<PaymentId> {
         self.owed.iter().find_map(|owed| {
             let number = owed.payments.binary_search_by_key(slot, |payment| payment.slot).ok()?;
@@ -505,7 +523,7 @@ impl Index {
         self.owed.front().map(|owed| owed.epoch)
     }
 
-    /// After a start: takes up the debts that the store holds.
+    /// Loads the unpaid debts from the store after a start.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
         for (key, value) in stored::rows(cx.reader, Column::Unindexed, &[], &[]) {
             if let Some(owed) = Owed::read(&key, &value, cx.reader) {
@@ -515,8 +533,9 @@ impl Index {
     }
 }
 
-/// The payments of the cut of `epoch` by slot, and the credits that it has recorded. `None` if it
-/// had neither, or nothing is kept of it any more. Cost: reads all batches that they are in.
+/// Returns the payments of the cut of `epoch`, ordered by slot, and the credits that it has
+/// recorded. Returns `None` if the cut had neither, or has been pruned. This reads every batch that
+/// has one of the payments.
 #[must_use]
 pub fn contents(reader: &dyn Reader, epoch: Epoch) -> Option<(Vec<SignedPayment>, Vec<Credit>)> {
     let debt = Debt::of(reader, epoch)?;
@@ -524,8 +543,8 @@ pub fn contents(reader: &dyn Reader, epoch: Epoch) -> Option<(Vec<SignedPayment>
     Some((debt.read_payments(reader, |_, signed| signed.clone()), credits))
 }
 
-/// For each source of the cut of `epoch`, the count of its channel after each parcel that the cut
-/// has consumed.
+/// Returns, for each source shard, the number of credits in its channel after each parcel that the
+/// cut of `epoch` has consumed.
 pub(crate) fn consumed_parcels(reader: &dyn Reader, epoch: Epoch) -> Vec<(ShardAddress, Vec<u64>)> {
     Debt::of(reader, epoch).map(|debt| debt.parcels).unwrap_or_default()
 }

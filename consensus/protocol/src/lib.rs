@@ -1,32 +1,33 @@
-//! The protocol: certification, epoch cut, evidence. `docs/internals/protocol.md` specifies it;
-//! "protocol.md 4.2" in comments is a section of it.
+//! The state machines of a shard's protocol: certifying payments, ordering operations, epoch cuts
+//! and evidence. `docs/internals/protocol.md` specifies them, and a reference such as "protocol.md
+//! 4.2" in a comment means a section of that page.
 //!
-//! Everything here is `(state, now, input) → effects`: no clock, no sockets, no disk, no unseeded
-//! randomness, no iteration order that differs between runs. The daemon and the simulator drive the
-//! same [`Replica`].
+//! Everything here is a function `(state, now, input) → effects`. It uses no clock, sockets, disk
+//! or unseeded randomness, and no iteration order that differs between runs. So the node and the
+//! simulator, the two *drivers*, run the same [`Replica`].
 //!
-//! Modules, from low to high:
+//! The modules, from the lowest layer to the highest:
 //!
-//! | module | holds |
+//! | module | contains |
 //! | --- | --- |
-//! | [`config`], [`table`], [`planted`] | a replica's network and parameters; a hash map without iteration; known bugs for tests |
-//! | [`timeouts`] | how long to wait for peers, by the measured round trip |
-//! | `pacing` | when the next batch or entry may leave |
+//! | [`config`], [`table`], [`planted`] | a replica's network and parameters; a hash map without iteration; deliberate bugs that tests must catch |
+//! | [`timeouts`] | how long to wait for peers, given the measured round trip |
+//! | `pacing` | when the next batch or log entry may be sent |
 //! | [`budget`] | the fuel and bytes that a shard's objects may use |
-//! | [`ports`] | what the core asks of a ledger and of a store |
+//! | [`ports`] | the interfaces to the ledger and the store |
 //! | [`topology`] | which replicas stay connected to each other |
-//! | [`roster`] | the committees of all shards, as hand-overs have shown them |
-//! | [`verify`] | the gate: signature checks that turn a foreign [`smt_types::message::Message`] into a [`Verified`] one |
-//! | [`stored`] | keys and values of stored records |
-//! | [`executor`] | jobs by which the driver runs programs outside the core |
-//! | [`effect`] | what goes into a step and comes out of it |
-//! | `clocks`, `context` | what all parts of a replica share |
-//! | `remote_headers`, `fetch`, [`index`] | headers of other shards; what is asked of others; look-ups of old payments |
+//! | [`roster`] | the committees of all shards, as proven by hand-overs |
+//! | [`verify`] | the signature checks that turn a peer's [`smt_types::message::Message`] into a [`Verified`] one |
+//! | [`stored`] | the keys and values of stored records |
+//! | [`executor`] | the jobs by which the driver runs programs outside the core |
+//! | [`effect`] | the inputs and effects of a step |
+//! | `clocks`, `context` | the state that all parts of a replica share |
+//! | `remote_headers`, `fetch`, [`index`] | headers of other shards; requests for missing data; look-ups of old payments |
 //! | [`links`], [`certify`], [`epoch`] | credits between shards; payments until they are final; the cut |
 //! | [`order`] | the ordered log of operations on shared objects |
-//! | `parts`, `right_to_vote` | what needs several parts |
-//! | [`replica`], `queries` | one replica: `step`, and what the driver may ask |
-//! | [`follow`], [`adopt`], [`prune`] | apart from a running replica: answers to followers, fetched states, deleting old epochs |
+//! | `parts`, `right_to_vote` | logic that spans several of the parts above |
+//! | [`replica`], `queries` | one replica: `step`, and the driver's queries |
+//! | [`follow`], [`adopt`], [`prune`] | work on the store alone: serving followers, adopting a fetched state, deleting old epochs |
 #![cfg_attr(
     test,
     allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")
@@ -65,7 +66,7 @@ pub mod timeouts;
 pub mod topology;
 pub mod verify;
 
-pub use certify::pool::{BURST_MAX, RESERVE, ROOM_MIN};
+pub use certify::mempool::{BURST_MAX, RESERVE, ROOM_MIN};
 pub use config::{Config, Network, Params};
 pub use effect::{Done, Effect, Effects, Event, Ignored, Input, Reject, Stage, Unordered};
 pub use ports::{Column, Ledger, Reader, Snapshot, Write};

@@ -1,19 +1,23 @@
-//! Credits between adjacent shards: sent, received, verified, and offered to cuts (protocol.md
-//! 4.7).
+//! Sends, receives and verifies the credits between adjacent shards, and offers them to cuts
+//! (protocol.md 4.7).
 //!
-//! A source's credits for this shard are numbered, and its certified header commits to their count,
-//! their sum and a hash chain over them. A header goes directly to each shard with which it has
-//! changed a channel, so credits need no gossip. If the credits or their acknowledgement get lost,
-//! the source asks for the latter ([`Ask::Consumed`]).
+//! A *source* shard numbers its credits for each destination, and packs them into parcels that form
+//! a hash chain. A *point* names a prefix of that chain by its count and digest. Our *cursor* is
+//! the point up to which our cuts have consumed the chain.
 //!
-//! Credits prove themselves, so anybody may send them: the source, or a member of this committee
-//! that has had them from it. A replica is connected to only one replica of the source, and depends
-//! on its committee when that one is down.
+//! When a cut changes a channel, its header *lists* that channel: it commits to the count of the
+//! credits, their sum and the chain. The certified header is sent directly to the shard at the
+//! other end, so credits need no gossip. The destination's headers in turn acknowledge the credits
+//! that it has consumed. If the credits or their acknowledgement get lost, the source requests the
+//! acknowledgement ([`Ask::Consumed`]).
 //!
-//! A dishonest source can sign several chains. A replica holds the first one that it gets, and
-//! keeps it until a cut has been executed, so that what it has reported or prepared stays
-//! available. If a cut names another chain, the replica fetches that from its peers, without a
-//! header.
+//! Credits can be verified against the source's header, so it does not matter whether the source or
+//! a member of our committee sends them. A replica is connected to only one replica of the source,
+//! and gets the credits from its own committee while that replica is down.
+//!
+//! A dishonest source can sign several chains. A replica keeps the first chain that it gets until
+//! it has executed a cut, so that the credits which it has reported or voted for stay available. If
+//! a cut names another chain, the replica fetches that chain from its peers, without a header.
 
 mod inbox;
 
@@ -33,75 +37,77 @@ use smt_types::report::{Report, SourceCount};
 use smt_types::{Amount, Canonical, CutValue, Epoch, ReplicaIndex, ShardAddress};
 use std::collections::BTreeMap;
 
-/// Epochs to wait for an acknowledgement before requesting it. Credits are usually consumed in the
-/// second.
+/// The number of epochs to wait for an acknowledgement before requesting it. Credits are usually
+/// consumed in the second of these epochs.
 const PATIENCE_EPOCHS: u64 = 3;
 
-/// Credits that the cut under way names.
+/// The credits of one source that the cut in progress names.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Named {
     pub(crate) point: SourceCount,
-    /// The replica whose report names them, if it is not the value that does.
+    /// The replica whose report names the credits, or `None` if the cut's value names them.
     pub(crate) by: Option<ReplicaIndex>,
-    /// Whether an honest replica has verified them, so that they need no header.
+    /// Whether an honest replica has verified the credits, so that they can be accepted without a
+    /// header.
     pub(crate) is_vouched: bool,
 }
 
 /// The credits of one source that the next cut could consume.
 pub(crate) struct Offer<'a> {
     inbox: &'a Inbox,
-    /// The count up to which it could.
+    /// The count up to which the next cut could consume them, or `None` if there are none.
     last: Option<u64>,
 }
 
 impl Offer<'_> {
-    /// The count after all of them; `None` if there are none.
+    /// Returns the channel's count after all offered credits, or `None` if there are none.
     pub(crate) fn last(&self) -> Option<u64> {
         self.last
     }
 
-    /// Whether a named point lies among them.
+    /// Returns whether the offered credits include `point`.
     pub(crate) fn has(&self, point: &SourceCount) -> bool {
         Some(point.count) <= self.last && self.inbox.holds(point)
     }
 }
 
-/// What a header of ours has shown to another shard.
+/// Our newest certified header that changed a channel with one adjacent shard.
 #[derive(Clone, Copy, Debug, Default)]
 struct Shown {
     epoch: Epoch,
-    /// The count of our outbox for it.
+    /// The number of credits that we had sent to that shard as of this header.
     sent: u64,
-    /// When it was certified, or when this replica started.
+    /// When the header was certified, or when this replica started.
     at: u64,
 }
 
-/// All inboxes, and what our own headers have shown.
+/// The state of this shard's channels with all adjacent shards.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Links {
-    /// One for each adjacent shard.
+    /// The incoming credits of each adjacent shard.
     inboxes: BTreeMap<ShardAddress, Inbox>,
-    /// By peer: our newest certified header that changed a channel with it.
+    /// For each adjacent shard, our newest certified header that changed a channel with it.
     shown: BTreeMap<ShardAddress, Shown>,
-    /// The headers that other shards have shown.
+    /// The headers that this replica has received from other shards.
     pub(crate) remote_headers: RemoteHeaders,
 }
 
-/// A cut takes no further parcel of a source once it has this many of its credits.
+/// Returns how many credits one cut may consume from `source`. Once a cut has this many, it takes
+/// no further parcel from that source.
 fn share(cx: &Cx<'_>, source: ShardAddress) -> u64 {
     cx.id.network.routes.share(source, cx.me().shard, cx.id.params.cut_credits)
 }
 
-/// Whether the next cut can consume up to a named count: an adjacent shard's, above the cursor, and
-/// not too much at once.
+/// Returns whether the next cut may consume credits up to `point`. The source must be adjacent, and
+/// the count must be beyond the cursor but within the source's share of a cut.
 pub(crate) fn is_source(cx: &Cx<'_>, point: &SourceCount) -> bool {
     let new = point.count.saturating_sub(cx.ledger.cursor(point.source).count);
     cx.id.network.routes.are_adjacent(point.source, cx.me().shard)
         && (1..share(cx, point.source).saturating_add(MAX_PARCEL_CREDITS as u64)).contains(&new)
 }
 
-/// The money that the next cut may take in, if the shard holds `supply`. An honest source cannot
-/// send more, because no more exists.
+/// Returns the most money that the next cut may receive, given that the shard holds `supply`. That
+/// is all the rest of the network's money, so an honest source cannot send more.
 fn room(cx: &Cx<'_>, supply: Amount) -> u128 {
     if planted(Bug::ConsumeBeyondSupply) {
         u64::MAX.into()
@@ -110,14 +116,15 @@ fn room(cx: &Cx<'_>, supply: Amount) -> u128 {
     }
 }
 
-/// Whether a cut can be stamped above another shard's header without making peers refuse it.
+/// Returns whether our peers would accept a cut whose stamp is higher than `stamp`, the stamp of
+/// another shard's header. They would not if `stamp` is too far ahead of the wall clock.
 fn is_adoptable(cx: &Cx<'_>, stamp: Stamp) -> bool {
     cx.clocks.check(cx.now, Limit::Merge, stamp).is_some()
 }
 
-/// Whether the credits under a header wait for the wall clock. They do if that takes a moment. A
-/// header that is further ahead was stamped by a wrong clock, so its credits are consumed without
-/// its stamp.
+/// Returns whether the credits under a header with this stamp should wait for our wall clock to
+/// catch up. They wait only if the stamp is slightly ahead. A stamp that is further ahead comes
+/// from a wrong clock, so it is ignored and the credits are consumed at once.
 fn is_early(cx: &Cx<'_>, stamp: Stamp) -> bool {
     !is_adoptable(cx, stamp)
         && (cx.clocks.check(cx.now, Limit::Vote, stamp).is_some()
@@ -125,13 +132,15 @@ fn is_early(cx: &Cx<'_>, stamp: Stamp) -> bool {
 }
 
 impl Links {
-    /// The credits that the next cut could consume, whether they end here or pass through.
+    /// Returns the credits that the next cut could consume, whether they are for this shard or are
+    /// to be relayed.
     pub(crate) fn unconsumed(&self) -> impl Iterator<Item = &Credit> + '_ {
         self.inboxes.values().flat_map(Inbox::held).flat_map(Parcel::credits)
     }
 
-    /// The credits that this replica names for the next cut, ascending by source. The shard holds
-    /// `supply`. `choose` picks a count from each source's offer.
+    /// Returns the points up to which this replica offers to consume credits in the next cut, in
+    /// ascending order of source. `supply` is the money that the shard holds. `choose` picks a
+    /// count from what is available of each source.
     pub(crate) fn offer(
         &self,
         cx: &Cx<'_>,
@@ -142,7 +151,8 @@ impl Links {
             inbox.held().next().is_some() && !self.remote_headers.is_forked(**source)
         };
         let mut sources: Vec<_> = self.inboxes.iter().filter(is_open).collect();
-        // Each source is the first in its turn, in case there is no room for the money of all.
+        // Rotate which source goes first, because `room` may not suffice for the money of all
+        // sources.
         let turn = cx.ledger.epoch().0.checked_rem(sources.len() as u64).unwrap_or(0);
         sources.rotate_left(usize::try_from(turn).unwrap_or(0));
         let mut room = room(cx, supply);
@@ -171,12 +181,14 @@ impl Links {
         named
     }
 
-    /// Whether the credits up to a named point have come under a header.
+    /// Returns whether this replica has the credits up to `point`, proven by a header of their
+    /// source.
     pub(crate) fn holds(&self, point: &SourceCount) -> bool {
         self.inboxes.get(&point.source).is_some_and(|inbox| inbox.holds(point))
     }
 
-    /// Whether they are here at all, with a header or without.
+    /// Returns whether this replica has the credits up to `point`, with or without a header of
+    /// their source.
     pub(crate) fn has_fetched(&self, point: &SourceCount) -> bool {
         self.up_to(point).is_some()
     }
@@ -185,7 +197,8 @@ impl Links {
         self.inboxes.get(&point.source)?.up_to(point)
     }
 
-    /// Whether more replicas than may lie report more credits of some source than are stored here.
+    /// Returns whether, for some source, more replicas than can be Byzantine report credits beyond
+    /// those stored here.
     pub(crate) fn lacks_reported(&self, cx: &Cx<'_>, reports: &[&Report]) -> bool {
         let is_beyond = |point: &&SourceCount| {
             self.inboxes.get(&point.source).is_some_and(|inbox| point.count > inbox.stored())
@@ -201,8 +214,9 @@ impl Links {
         sources.chunk_by(PartialEq::eq).any(|same| same.len() > cx.id.committee.liars())
     }
 
-    /// Whether the credits that a value names are here, and would leave a shard that holds `supply`
-    /// with no more than all money, even if it passed none of them on.
+    /// Returns whether this replica has all credits that `value` consumes, and their money is
+    /// plausible. The shard holds `supply`. Even if it keeps all of that money and relays none, it
+    /// must not end up with more than the network's total supply.
     pub(crate) fn keeps_within_supply(
         &self,
         cx: &Cx<'_>,
@@ -216,14 +230,16 @@ impl Links {
         value.consumed.iter().try_fold(room(cx, supply), spend).is_some()
     }
 
-    /// The stamp that a report or a value has to adopt for a named point: that of the first header
-    /// here over those credits, unless it is far ahead.
+    /// Returns the stamp that a report or value must take into account if it names `point`: that of
+    /// the first known header that proves those credits. Returns `None` if there is no such header
+    /// or its stamp is far ahead.
     pub(crate) fn stamp(&self, cx: &Cx<'_>, point: &SourceCount) -> Option<Stamp> {
         let stamp = self.inboxes.get(&point.source)?.header_over(point.count)?.stamp;
         (is_adoptable(cx, stamp) && !planted(Bug::ForgetSourceClocks)).then_some(stamp)
     }
 
-    /// The parcels that a value consumes, by source and oldest first. `None` if some are not here.
+    /// Returns the parcels that `value` consumes, by source and oldest first, or `None` if this
+    /// replica lacks some.
     pub(crate) fn credits_of(&self, value: &CutValue) -> Option<Vec<(ShardAddress, Vec<Parcel>)>> {
         value
             .consumed
@@ -232,16 +248,16 @@ impl Links {
             .collect()
     }
 
-    /// Drops what a cut has consumed, once the ledger has executed it. A chain that was held
-    /// instead of the cut's is dropped too.
+    /// Drops the credits that a cut has consumed, after the ledger has executed it. If this replica
+    /// held a different chain than the cut's, that is dropped too.
     pub(crate) fn consume(&mut self, cx: &mut Cx<'_>, value: &CutValue) {
         for (source, inbox) in &mut self.inboxes {
             inbox.consume(cx, value.consumed.iter().find(|point| point.source == *source));
         }
     }
 
-    /// Credits from another shard, under a certified header of it. Returns whether the cut may go
-    /// on.
+    /// Handles credits that arrive with a certified header of their source. Returns whether the cut
+    /// in progress may now be able to advance.
     pub(crate) fn on_credits(
         &mut self,
         cx: &mut Cx<'_>,
@@ -258,8 +274,9 @@ impl Links {
         )
     }
 
-    /// Credits that may lead to a header here, or to a point that the cut under way names. Returns
-    /// whether the cut may go on.
+    /// Handles credits that arrive without a header. They are accepted if they connect to a known
+    /// header or to a point in `named`. Returns whether the cut in progress may now be able to
+    /// advance.
     pub(crate) fn on_chain(
         &mut self,
         cx: &mut Cx<'_>,
@@ -285,8 +302,8 @@ impl Links {
         is_taken
     }
 
-    /// A certified header of another shard. It may say that credits are missing here, and that ours
-    /// have been consumed. Returns whether it was new.
+    /// Handles a certified header of another shard, which may reveal credits that we lack and
+    /// acknowledge those that we have sent. Returns whether the header was new.
     pub(crate) fn on_header(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader) -> bool {
         let is_new = self.remote_headers.take(cx, certified);
         if let Some(change) = certified.changes.with(cx.me().shard)
@@ -297,10 +314,10 @@ impl Links {
         is_new
     }
 
-    /// Credits of ours that their shard has not consumed for some epochs: it may not have heard of
-    /// them, or we not of it.
+    /// Returns a request for each shard that has not acknowledged our credits for some epochs.
+    /// Either the credits or the acknowledgement may have been lost.
     fn unconsumed_elsewhere(&self, cx: &Cx<'_>) -> impl Iterator<Item = Ask> {
-        // By the clock: our own cuts may stand still.
+        // Measure this by the clock rather than in epochs, because our own cuts may be stalled.
         let (of, now) = (cx.me().shard, cx.now);
         let patience = cx.id.params.epoch_us.saturating_mul(PATIENCE_EPOCHS);
         let is_late = move |(peer, shown): &(&ShardAddress, &Shown)| {
@@ -314,8 +331,9 @@ impl Links {
         })
     }
 
-    /// Another replica wants to know whether shard `by` has consumed the credits of shard `of`,
-    /// which has sent `sent` of them.
+    /// Answers a request for proof that shard `by` has consumed the credits of shard `of`, which
+    /// has sent `sent` of them. If we are `by` and have not consumed them all, this also requests
+    /// them.
     pub(crate) fn on_consumed(
         &self,
         cx: &mut Cx<'_>,
@@ -327,8 +345,9 @@ impl Links {
         let here = cx.me().shard;
         let header = if by == here && of == from.shard {
             if let Some(inbox) = self.inboxes.get(&of).filter(|inbox| inbox.cursor().count < sent) {
-                // Even if no credit is missing, the header here may be that of a closed committee,
-                // which this replica's mates refuse.
+                // Request the credits even if we have them all, because the answer brings the
+                // source's newest header. The header that we have may be from a committee that has
+                // since closed, and our peers would refuse it.
                 let first = if inbox.expects(sent) { sent } else { inbox.stored() };
                 cx.send(from, Message::Ask(Ask::Credits { source: of, destination: here, first }));
             }
@@ -341,7 +360,8 @@ impl Links {
         }
     }
 
-    /// Credits that a header has promised, or that the cut under way names (`named`).
+    /// Appends to `missing` the requests for credits that a known header proves or that the cut in
+    /// progress names (`named`), and for overdue acknowledgements.
     pub(crate) fn missing(&self, cx: &Cx<'_>, named: &[Named], missing: &mut Vec<Missing>) {
         for Named { point, by, is_vouched } in named {
             let Some(inbox) = self.inboxes.get(&point.source).filter(|inbox| !inbox.holds(point))
@@ -372,15 +392,17 @@ impl Links {
         missing.extend(self.unconsumed_elsewhere(cx).map(|ask| (ask, None)));
     }
 
-    /// After a certified header of ours: it goes to the replica of the same index in each shard
-    /// with which it changed a channel, with the new credits if there are any. So a source learns
-    /// what has been consumed.
+    /// Sends a newly certified header of ours, with any new credits, to each shard whose channel it
+    /// has changed. The recipient there is the replica with our index. This is also how a source
+    /// learns which of its credits we have consumed.
     pub(crate) fn push_credits(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader) {
         let epoch = certified.header.epoch;
         for change in certified.changes.0.iter() {
             let before = self.shown.get(&change.peer).copied().unwrap_or_default();
             if epoch <= before.epoch {
-                // This is an older header, whose certificate had been lost.
+                // This header is older than one that we have already sent to that shard, so skip
+                // it. This happens if a crash lost the header's signatures and a peer has only now
+                // supplied them.
                 continue;
             }
             self.shown.insert(change.peer, Shown { epoch, sent: change.sent.count, at: cx.now });
@@ -402,7 +424,8 @@ impl Links {
         }
     }
 
-    /// After a start: reads the inboxes, and what our own and others' headers have shown.
+    /// Restores the inboxes, and the newest headers exchanged with each adjacent shard, after a
+    /// start.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
         let here = cx.me().shard;
         self.remote_headers.restore(cx);
@@ -432,14 +455,15 @@ pub fn own_header_for(
 ) -> Option<CertifiedHeader> {
     let changed = reader.get(Column::LastChange, &stored::shard_key(peer));
     let changed = changed.and_then(|row| Epoch::from_bytes(&row, row.len()).ok());
-    // Other shards take no header of a closed committee but its last. That one lists all channels.
+    // Other shards accept only the last header of a closed committee, which therefore lists all
+    // channels.
     let closing = stored::hand_overs(reader, here).pop().map(|last| last.header.epoch);
     stored::header(reader, here, changed.max(closing)?)
         .filter(|certified| certified.changes.with(peer).is_some())
 }
 
-/// The rows in which a replica of shard `here` has the channel from `source` to `destination`:
-/// their column, and the shard they are filed by.
+/// Returns where a replica of shard `here` stores the credits from `source` to `destination`: the
+/// column, and the shard in their keys.
 fn rows_of(
     here: ShardAddress,
     source: ShardAddress,
@@ -465,8 +489,8 @@ pub(crate) fn chain_part(
     Some(Message::Chain(Box::new(ChainPart { source, parcels })))
 }
 
-/// The answer of a replica of shard `here` to [`Ask::Credits`]: the newest header that it has of
-/// that channel, and the last credits under it.
+/// Returns the answer of a replica of shard `here` to [`Ask::Credits`]: its newest header for that
+/// channel, with the last credits that the header proves.
 pub(crate) fn credits_for(
     reader: &dyn Reader,
     here: ShardAddress,
@@ -480,8 +504,8 @@ pub(crate) fn credits_for(
     Some(with_credits(reader, here, header, destination, first))
 }
 
-/// A message with a header, and with the last of its credits for `destination` from number `first`
-/// on, if shard `here` stores any.
+/// Builds a message of `header` and the last credits that it proves for `destination`, from number
+/// `first` on. If shard `here` stores none of them, the message has only the header.
 fn with_credits(
     reader: &dyn Reader,
     here: ShardAddress,

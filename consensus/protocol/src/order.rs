@@ -1,18 +1,29 @@
-//! The ordered log of operations on shared objects: one sequencer per shard, replaced by the epoch
-//! cut (protocol.md 9).
+//! The ordered log of operations on shared objects (protocol.md 9).
 //!
-//! | file | holds |
+//! One replica of the shard, the *sequencer*, signs numbered *entries* that list operations and
+//! *tasks* (deliveries, scheduled calls and upgrade steps). The other members vote, and every
+//! replica runs the *final* entries. A replica that *suspects* the sequencer of having failed
+//! states that in its report for the next cut. The cut may then appoint another sequencer, which
+//! begins a new *term*.
+//!
+//! | file | contains |
 //! | --- | --- |
-//! | [`log`] | entries and votes: what this replica may sign, what is final |
+//! | [`log`] | entries and votes: what this replica may sign, and what is final |
 //! | [`failover`] | when to suspect the sequencer, and what a cut decides about the log |
 //! | [`shares`] | each payer's share of the budget |
-//! | [`delays`] | which waiting the sequencer is to blame for |
-//! | [`pool`] | operations that wait |
-//! | [`load`] | what entries have used, and what waits: operations, deliveries, scheduled calls, upgrades |
-//! | [`selection`] | which items go into the next entry |
+//! | [`delays`] | which delays count against the sequencer |
+//! | [`mempool`] | the operations that wait to be run |
+//! | [`load`] | what entries have used, and which operations and tasks are waiting |
+//! | [`selection`] | choosing the items of the next entry |
 //! | [`backlog`] | final entries that wait for the executor |
-//! | [`gateway`] | clients' operations, and sending them again |
-//! | [`member`] | making entries, voting, answering what has run |
+//! | [`gateway`] | admitting and retransmitting clients' operations |
+//! | [`member`] | making entries, voting, and answering clients |
+//!
+//! The sequencer syncs an entry to disk before it sends it. So an operation waits for two syncs in
+//! a row, the sequencer's and then a voter's. This has two reasons. The sequencer's vote can travel
+//! with the entry only if it is durable. And if peers held an entry that the sequencer's store
+//! lacks, the sequencer could not tell whether a crash had lost it or the store had been restored
+//! from a backup.
 
 pub mod backlog;
 mod delays;
@@ -21,7 +32,7 @@ pub(crate) mod gateway;
 mod load;
 pub mod log;
 pub(crate) mod member;
-pub(crate) mod pool;
+pub(crate) mod mempool;
 mod selection;
 mod shares;
 
@@ -38,7 +49,7 @@ use delays::Delays;
 use failover::{Progress, suspects_from};
 use load::entry_time;
 use log::{Link, Log, LogReport};
-use pool::Pool;
+use mempool::Mempool;
 use shares::Shares;
 use smt_types::evidence::TWO_ENTRIES;
 use smt_types::log::{Entry, LogCertificate, LogVote};
@@ -47,58 +58,61 @@ use smt_types::{Epoch, LogHead, ReplicaIndex, SignedOperation};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// How often a replica looks after what waits, microseconds.
-const LOOK_US: u64 = 25_000;
+/// How often a replica checks on waiting operations and entries, in microseconds.
+const WAITING_CHECK_US: u64 = 25_000;
 
-/// How long a position is looked for that only a client names, microseconds.
+/// How long a replica keeps requesting a log position that only a client has named, in
+/// microseconds.
 const AWAIT_US: u64 = 1_000_000;
 
-/// When the sequencer looks for items again.
+/// The times that determine when the sequencer next tries to make an entry.
 #[derive(Clone, Debug, Default)]
 struct Pace {
-    /// When it last made an entry.
+    /// When the sequencer last made an entry.
     entry_at: u64,
-    /// When the next one leaves at the latest, if it waits for those before.
+    /// The deadline of the next entry, if that is being delayed for earlier ones.
     next_at: Option<u64>,
-    /// When it last listed tasks.
+    /// When the sequencer last put tasks into an entry.
     tasks_at: u64,
-    /// When it last found too little in the buckets, unless operations have come since.
+    /// When the sequencer last found the budget too low for the next item. New operations reset
+    /// this.
     held_at: Option<u64>,
     wake_at: u64,
 }
 
-/// All that one replica knows of the log and of operations on their way into it.
+/// One replica's state of the log, and of the operations that wait to enter it.
 #[derive(Clone, Debug)]
 pub(crate) struct Order {
     pub(crate) log: Log,
     /// The entries that the log holds beyond the newest cut.
     entries: BTreeMap<u64, Arc<Entry>>,
     backlog: Backlog,
-    pool: Pool,
+    mempool: Mempool,
     shares: Shares,
     delays: Delays,
-    /// The newest cut, and whether this replica voted, when it last looked for tasks that a cut has
-    /// made due.
+    /// The newest cut, and whether this replica was voting, when it last checked for tasks that a
+    /// cut has made due.
     watched: Option<(Epoch, bool)>,
     pace: Pace,
-    /// Operations of this replica's clients that others have not been sent.
+    /// The operations of this replica's clients that have not been sent to peers yet.
     fresh: Vec<SignedOperation>,
-    /// Clients that wait for a confirmation which is not signed yet.
+    /// The clients that wait for a confirmed read whose empty operation is not signed yet.
     confirming: Vec<Token>,
     /// The newest quorum of commit votes known.
     newest: Option<LogCertificate>,
     /// The newest vote of each other member.
     seen: BTreeMap<ReplicaIndex, LogVote>,
-    /// When this replica executed the cut that appointed the sequencer, and when an entry last
-    /// became final or ran here.
+    /// When this replica executed the cut that appointed the sequencer. `final_at` is when an entry
+    /// last became final or ran here.
     appointed_at: u64,
     final_at: u64,
-    /// Operations have come, and [`Timer::Order`] is due.
+    /// Whether [`Timer::Order`] is armed because new operations have arrived.
     is_flushing: bool,
-    is_looking: bool,
-    /// When the sequencer sends its open entries again, and how often it has.
-    again: (u64, u32),
-    /// A position that a client waits for, and until when it is looked for.
+    is_waiting_check_armed: bool,
+    /// When the sequencer next retransmits its entries that are not final, and how often it has
+    /// done so.
+    resend: (u64, u32),
+    /// A log position that a client waits for, and the time until which it is requested from peers.
     awaited: (u64, u64),
 }
 
@@ -108,7 +122,7 @@ impl Order {
             log: Log::new(&id.committee, id.node.replica, LogHead::default()),
             entries: BTreeMap::new(),
             backlog: Backlog::default(),
-            pool: Pool::default(),
+            mempool: Mempool::default(),
             shares: Shares::default(),
             delays: Delays::default(),
             watched: None,
@@ -120,15 +134,16 @@ impl Order {
             appointed_at: now,
             final_at: now,
             is_flushing: false,
-            is_looking: false,
-            again: (0, 0),
+            is_waiting_check_armed: false,
+            resend: (0, 0),
             awaited: (0, 0),
         }
     }
 
-    /// After a start: goes on from the newest cut with what is stored of the log beyond it.
+    /// Restores the log after a start, from the newest cut and the stored entries and votes beyond
+    /// it.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
-        // The log of a network that continues another one does not begin at 0.
+        // The log does not begin at position 0 if this network continues an earlier one.
         let start = LogHead {
             end: smt_types::LogPoint { position: cx.ledger.ran(), ..Default::default() },
             ..LogHead::default()
@@ -138,7 +153,9 @@ impl Order {
         if let Some(fixed) = stored::log_proof(cx.reader) {
             self.log.prove(fixed);
         }
-        // An own vote makes room for the entries behind it.
+        // Count our stored votes right after adding each entry. The log accepts only entries that
+        // are near the newest one voted for, so it would refuse the later entries if all votes came
+        // last.
         for entry in stored::entries_from(cx.reader, cut.term, cut.end.position.saturating_add(1)) {
             let link = Link::of(&entry.signed.header);
             self.log.take(link);
@@ -155,29 +172,30 @@ impl Order {
         for report in stored::reports(cx.reader, Epoch(decided.0.saturating_add(1))) {
             self.log.resume(&LogReport { log: report.log, doubt: report.doubt });
         }
-        self.look(cx);
+        self.arm_waiting_check_timer(cx);
     }
 
-    /// The next committee has taken over. The closing cut has ended the term, and the new
-    /// sequencer's time counts from now.
+    /// Resets the log for the committee that has just taken over. The old committee's last cut has
+    /// ended the term, and the new sequencer's timeout starts now.
     pub(crate) fn begin_committee(&mut self, cx: &Cx<'_>) {
         self.log = Log::new(&cx.id.committee, cx.me().replica, *self.log.cut());
         self.seen.clear();
         self.appointed_at = cx.now;
     }
 
-    /// Operations in the pool.
+    /// Returns the number of operations in the mempool.
     pub(crate) fn pooled(&self) -> usize {
-        self.pool.len()
+        self.mempool.len()
     }
 
-    /// Since when the oldest operation or task has waited that the sequencer could have listed.
+    /// Returns since when the oldest operation or task has been waiting that the sequencer could
+    /// have put into an entry.
     fn waiting_since(&self, cx: &Cx<'_>) -> Option<u64> {
-        self.delays.waiting_since(self.pool.waiting_since(entry_time(cx)))
+        self.delays.waiting_since(self.mempool.waiting_since(entry_time(cx)))
     }
 
-    /// Whether this replica wants another sequencer now. After an announcement everybody does: the
-    /// change holds from the end of a term on.
+    /// Returns whether this replica wants another sequencer now. After a reconfiguration is
+    /// announced, every replica does, because the change takes effect at the end of a term.
     pub(crate) fn suspects(&self, cx: &Cx<'_>, epoch: &EpochState) -> bool {
         let suspecting = epoch.reports.values().filter(|report| report.doubt).count();
         let Order { appointed_at, final_at, .. } = *self;
@@ -187,14 +205,15 @@ impl Order {
             suspects_from(&self.log, &progress, cx.round_trip())
                 .is_some_and(|from| from <= self.caught_up_at(cx))
         };
-        // A sequencer that has signed two chains can keep one replica busy with replacing entries,
-        // while the others see nothing wrong.
+        // Evidence that the sequencer has signed two different entries at one position is reason
+        // enough to suspect it. Such a sequencer can keep one replica busy replacing entries, while
+        // the other replicas notice no delay.
         let has_equivocated = cx.misbehaviour.contains(&(self.log.cut().sequencer, TWO_ENTRIES));
         epoch.announced.is_some() || has_equivocated || is_late()
     }
 
-    /// What this replica lacks of the log: what the cut under way names, or what others may have
-    /// while nothing goes on here.
+    /// Appends a request for the log to `missing` if this replica lacks entries or votes that the
+    /// cut in progress names (`named`), or if its log has stalled and peers may be ahead.
     pub(crate) fn missing(
         &self,
         cx: &Cx<'_>,
@@ -214,7 +233,8 @@ impl Order {
         }
     }
 
-    /// Answers a request for the log.
+    /// Answers a peer's request for the log from `position` on, with the newest quorums, the
+    /// entries and our votes.
     pub(crate) fn answer(&self, cx: &mut Cx<'_>, from: NodeId, term: Epoch, position: u64) {
         let known =
             self.log.fixed().into_iter().chain(&self.newest).filter(|known| known.term == term);
@@ -222,7 +242,7 @@ impl Order {
             cx.send(from, Message::LogCertificate(Box::new(certificate)));
         }
         for entry in stored::answer_entries(cx.reader, term, position, cx.id.params.answer_bytes) {
-            // This replica's vote may be what the asker lacks.
+            // Our vote may be the one that the requester lacks.
             let point = Link::of(&entry.signed.header).point;
             let votes = stored::log_votes(cx.reader, term, point.position);
             cx.send(from, Message::Entry(Box::new(entry), None));
@@ -235,7 +255,7 @@ impl Order {
         }
     }
 
-    /// The newest vote and entry of a member that are known here.
+    /// Returns the newest known vote and entry that the member `asker` has signed.
     pub(crate) fn records_of(
         &self,
         asker: ReplicaIndex,
@@ -245,18 +265,19 @@ impl Order {
         (self.seen.get(&asker).copied(), own.cloned())
     }
 
-    /// Has the next look at what waits soon.
-    fn look(&mut self, cx: &mut Cx<'_>) {
+    /// Arms the timer that checks on waiting operations, tasks and entries, if there are any and it
+    /// is not armed yet.
+    fn arm_waiting_check_timer(&mut self, cx: &mut Cx<'_>) {
         let is_open = self.log.end().position > self.log.last_final().position;
-        let is_waiting = self.pool.len() > 0 || is_open || self.delays.has_tasks();
-        if is_waiting && !self.is_looking {
-            self.is_looking = true;
-            cx.arm(LOOK_US, Timer::Look);
+        let is_waiting = self.mempool.len() > 0 || is_open || self.delays.has_tasks();
+        if is_waiting && !self.is_waiting_check_armed {
+            self.is_waiting_check_armed = true;
+            cx.arm(WAITING_CHECK_US, Timer::WaitingCheck);
         }
     }
 }
 
-/// The row of an entry, as [`stored::entry`] reads it.
+/// Returns the write that stores an entry, in the form that [`stored::entry`] reads.
 fn entry_row(entry: &Entry) -> crate::ports::Write {
     let header = &entry.signed.header;
     stored::put(Column::Entry, stored::log_key(header.position, header.term), entry)

@@ -1,38 +1,41 @@
-//! When the next batch of payments, or the next entry of the log, may leave (protocol.md 5.9).
+//! Decides when the next batch of payments, or the next entry of the log, may be sent (protocol.md
+//! 5.9). Here *batch* means either, and a *call* is a payment or an operation.
 //!
-//! It leaves as soon as a quorum has answered the one before, with all that has come meanwhile, as
-//! in group commit. So a lone call never waits, and batches grow with the load. The two times here
-//! are for the exceptions: late answers, and a cut that is filling up.
+//! As in group commit, a batch is sent as soon as a quorum has answered the previous one, and
+//! contains all calls that have arrived meanwhile. So a lone call never waits, and batches grow
+//! with the load. The two delays here cover the exceptions: late answers, and a cut that is filling
+//! up.
 
 use crate::config::Params;
 
-/// So many calls cost voters about as much as the batch that carries them.
+/// The fixed cost of a batch to its voters, expressed as a number of calls.
 const CALLS_PER_BATCH: u64 = 8;
 
-/// Longest wait for answers, microseconds.
+/// The longest wait for answers, in microseconds.
 const ANSWERS_US_MAX: u64 = 70_000;
 
-/// Shortest time that the room in a cut is planned for, microseconds. A view change delays a cut of
-/// short epochs as long as any other.
+/// The least time over which a cut's room for batches is spread, in microseconds. It matters with
+/// short epochs, because a view change can delay their cuts as long as it delays those of long
+/// epochs.
 const CUT_US_MIN: u64 = 1_000_000;
 
-/// How long after the newest batch the next one leaves although answers are missing, microseconds.
-/// `open`: the calls in each such batch.
+/// Returns how long after the newest batch the next one is sent even if answers are still missing,
+/// in microseconds. `open` yields the number of calls in each unanswered batch.
 ///
-/// Voters that have much to do gain nothing from another small batch. But if little is open and
-/// they still do not answer, they are far away or a message is lost, and then waiting gains
-/// nothing.
+/// The wait grows with the number of unanswered calls. If there are many, the voters are busy, and
+/// another small batch would not help. If there are few and the voters still do not answer, they
+/// are far away or a message is lost, and waiting would not help.
 pub(crate) fn for_answers_us(params: &Params, open: impl Iterator<Item = u16>) -> u64 {
     let calls =
         open.map(|calls| CALLS_PER_BATCH.saturating_add(calls.into())).fold(0, u64::saturating_add);
     (params.answer_wait_us.saturating_mul(calls) / CALLS_PER_BATCH).min(ANSWERS_US_MAX)
 }
 
-/// The least time between two batches when `used` of the `room` for them in the next cut is taken,
-/// microseconds.
+/// Returns the least time between two batches, in microseconds. The next cut can contain `room`
+/// batches, and `used` of them have been made.
 ///
-/// It is negligible in the first half. Then it rises so that an epoch never uses more than nine
-/// tenths, and the rest lasts for a late cut.
+/// The delay is negligible until half of the room is used. Then it rises, so that one epoch never
+/// uses more than nine tenths of the room. The rest is left for the case that the cut is late.
 pub(crate) fn for_room_us(params: &Params, used: u64, room: u64) -> u64 {
     let cut_us = params.epoch_us.max(CUT_US_MIN);
     let divisor =

@@ -1,4 +1,5 @@
-//! The parts of a replica, and what needs several of them.
+//! The parts of a replica's state, and the logic that spans several of them: restoring after a
+//! start, requesting missing data, and serving peers' requests.
 
 use crate::certify::Certify;
 use crate::context::{Cx, Voting};
@@ -12,10 +13,10 @@ use smt_types::evidence::Evidence;
 use smt_types::message::{Ask, Message, NodeId, Time};
 use std::collections::BTreeSet;
 
-/// Headers in one answer.
+/// The most headers in one answer.
 const HEADERS_MAX: usize = 16;
 
-/// Each part owns its state and its methods. What they share is in [`Cx`].
+/// The parts of a replica. Each owns its state and methods, and whatever they share is in [`Cx`].
 #[derive(Clone)]
 pub(crate) struct Parts {
     /// Payments on their way to finality.
@@ -26,7 +27,7 @@ pub(crate) struct Parts {
     pub(crate) links: Links,
     /// Operations on shared objects.
     pub(crate) order: Order,
-    /// What is asked of others.
+    /// The open requests for missing data.
     pub(crate) fetcher: Fetcher,
 }
 
@@ -45,14 +46,14 @@ impl Parts {
         for report in stored::reports(cx.reader, self.epoch.current()) {
             self.certify.freeze(&report);
         }
-        // What follows from the store is durable already. Only what it asks for is new, and timers
-        // ask again.
+        // Apply the restored payments. The effects of this step are discarded: whatever follows
+        // from the store is durable already, and timers repeat any requests.
         self.certify.settle(cx);
         cx.ask_within(0);
         schedule(cx);
     }
 
-    /// One round of requests.
+    /// Runs one round of requests for missing data, if it is due.
     pub(crate) fn on_ask_timer(&mut self, cx: &mut Cx<'_>) {
         if cx.timers.take_ask(cx.now) {
             Parts::compare_clocks(cx);
@@ -67,7 +68,7 @@ impl Parts {
         }
     }
 
-    /// All that is missing, the most urgent first.
+    /// Returns requests for everything that this replica lacks, the most urgent first.
     pub(crate) fn missing(&self, cx: &Cx<'_>) -> Vec<Missing> {
         let mut missing: Vec<Missing> = Vec::new();
         if matches!(cx.right.voting, Voting::Starting(_)) {
@@ -92,7 +93,7 @@ impl Parts {
         missing
     }
 
-    /// A request of another replica.
+    /// Serves a request from another replica.
     pub(crate) fn on_ask(&mut self, cx: &mut Cx<'_>, from: NodeId, ask: Ask) {
         let here = cx.me().shard;
         let before = cx.effects.out.len();
@@ -141,15 +142,17 @@ impl Parts {
                 if let Some(decision) = stored::decision(cx.reader, epoch) {
                     cx.send(from, Message::Decision(Box::new(decision)));
                 }
-                // The newest one shows how far there is to go.
+                // Also send the newest certified header, which tells the requester how far behind
+                // it is.
                 for epoch in BTreeSet::from([epoch, self.epoch.shown]) {
                     if let Some(header) = stored::header(cx.reader, here, epoch) {
                         cx.send(from, Message::Header(Box::new(header)));
                     }
                 }
             }
-            // Members of a later committee that wait for this replica's answer send nothing else by
-            // which it could hear of them.
+            // The request names a committee that we do not know, so ask for the hand-over to it. We
+            // might not learn of that committee otherwise: its members may be waiting for our
+            // answer, and send nothing else until then.
             Ask::RecordsIn(named)
                 if cx.id.succession.committees().all(|known| known.digest() != named) =>
             {
@@ -160,8 +163,9 @@ impl Parts {
             Ask::Records | Ask::RecordsIn(_) => {
                 let records = self.records_of(cx, from.replica);
                 cx.send(from, Message::Records(Box::new(records)));
-                // Evidence is sent once, and whoever asks has been away. What needs the cut of its
-                // time to be checked is of no use by now.
+                // Evidence is broadcast only once, and the requester has been offline, so resend
+                // it. Skip evidence that can be verified only against the cut of its time, which
+                // has passed by now.
                 for (evidence, by) in stored::evidence(cx.reader) {
                     if by != from.replica
                         && !evidence.needs_cut()
@@ -177,7 +181,7 @@ impl Parts {
         }
     }
 
-    /// Evidence that a peer has found.
+    /// Handles evidence that a peer has sent.
     pub(crate) fn on_evidence(&mut self, cx: &mut Cx<'_>, evidence: Evidence) {
         let replica = match &evidence {
             Evidence::Batches(pair) => pair.first().map(|first| first.header.gateway),
@@ -186,8 +190,9 @@ impl Parts {
             Evidence::Headers(pair) => pair.first().map(|first| first.signature.replica),
             Evidence::CutVotes(pair) => pair.first().map(|first| first.replica),
             Evidence::Omission(omission) => {
-                // Valid only if neither the cut that the report extends nor a void passed the slot:
-                // known here for the newest cut only.
+                // A report may omit a payment whose slot was already decided. So the evidence holds
+                // only if the slot was still undecided at the cut that the report builds on. This
+                // replica can check that only if that cut is its newest.
                 let slot = omission.payment.payment.slot();
                 let is_known = omission.report.base == self.epoch.base
                     && slot.seq >= cx.ledger.cut_seq(&slot.payer);

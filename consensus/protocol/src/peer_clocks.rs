@@ -2,8 +2,9 @@
 //! clock-first).
 //!
 //! A replica with a wrong clock would sign stamps that the others refuse, and could not take them
-//! back. So it signs nothing until q − 1 peers have a clock near its own. It compares again every
-//! ten seconds, and at once if its clock may have jumped.
+//! back. So it signs nothing until its clock is *confirmed*: q − 1 peers, where q is a quorum, have
+//! a clock near its own. It compares again every ten seconds, and at once if its clock may have
+//! jumped.
 
 use crate::planted::{Bug, planted};
 use smt_types::clock::MAX_DRIFT_US;
@@ -11,20 +12,22 @@ use smt_types::message::{NodeId, Time};
 use smt_types::{Committee, ReplicaIndex};
 use std::collections::BTreeMap;
 
-/// Time between two comparisons while the clock is confirmed, microseconds.
+/// The time between two comparisons while the clock is confirmed, in microseconds.
 const COMPARE_US: u64 = 10_000_000;
 
-/// The same while the committee may be far, since the answers also measure the round trip.
+/// The time between two comparisons while the committee may be far apart, in microseconds. It is
+/// shorter because the answers also measure the round trip.
 const MEASURE_US: u64 = 1_000_000;
 
-/// The same for a follower that has too few answers.
+/// The time between two comparisons for a follower that has too few answers, in microseconds.
 const FOLLOWER_RETRY_US: u64 = 2_000_000;
 
-/// A replica takes several steps a second. After a longer gap than this it was paused or its clock
-/// has jumped, and only peers can tell which.
+/// The longest normal gap between two steps, in microseconds. A running replica takes several steps
+/// per second. After a longer gap, either the replica was paused or its clock has jumped, and only
+/// its peers can tell which.
 const GAP_US: u64 = MAX_DRIFT_US / 2;
 
-/// Longest round trip of an answer that still says something about a clock, microseconds.
+/// The longest round trip for which an answer is still used to compare clocks, in microseconds.
 const ROUND_TRIP_US: u64 = 2 * MAX_DRIFT_US;
 
 /// What a replica knows about its wall clock.
@@ -32,8 +35,8 @@ const ROUND_TRIP_US: u64 = 2 * MAX_DRIFT_US;
 pub struct ClockStatus {
     /// Whether enough peers have a clock near this one. If not, the replica signs nothing.
     pub is_confirmed: bool,
-    /// How far this clock is ahead of most others at least, in microseconds; negative if it is
-    /// behind. `None` until a peer has answered.
+    /// A lower bound on how far this clock is ahead of most others, in microseconds. It is negative
+    /// if this clock is behind, and `None` until a peer has answered.
     pub ahead_us: Option<i64>,
 }
 
@@ -53,13 +56,13 @@ impl ClockStatus {
     }
 }
 
-/// The comparisons since the start, or since the last gap.
+/// The results of comparing clocks since the start, or since the last long gap between steps.
 #[derive(Clone, Debug)]
 pub(crate) struct PeerClocks {
-    /// How far this clock was ahead of each peer's at least, in microseconds.
+    /// A lower bound on how far this clock was ahead of each peer's, in microseconds.
     ahead_us: BTreeMap<ReplicaIndex, i64>,
     status: ClockStatus,
-    /// Answers to earlier requests do not count.
+    /// When these comparisons began. Answers to earlier requests do not count.
     since: u64,
     stepped_at: u64,
     asked_at: Option<u64>,
@@ -84,7 +87,8 @@ impl PeerClocks {
         self.status.is_confirmed || planted(Bug::SignWithWrongClock)
     }
 
-    /// A step begins.
+    /// Records the start of a step. After a long gap, all comparisons are discarded because the
+    /// clock may have jumped.
     pub(crate) fn step(&mut self, now: u64) {
         if now.abs_diff(self.stepped_at) > GAP_US {
             *self = PeerClocks::new(now);
@@ -96,7 +100,8 @@ impl PeerClocks {
         self.status
     }
 
-    /// The median difference; of two, the smaller one.
+    /// Returns the median difference to the peers' clocks. `with_own` adds our own clock, with a
+    /// difference of 0. Of two middle values, the one nearer to 0 is used.
     fn median(&self, with_own: bool) -> Option<i64> {
         let mut all: Vec<i64> =
             self.ahead_us.values().copied().chain(with_own.then_some(0)).collect();
@@ -105,7 +110,8 @@ impl PeerClocks {
         middle.into_iter().flatten().copied().min_by_key(|ahead| ahead.unsigned_abs())
     }
 
-    /// Counts an answer. Returns whether it was of use.
+    /// Records a peer's answer and updates the status. Returns `false` if the answer is too old or
+    /// not from a member.
     pub(crate) fn take(
         &mut self,
         now: u64,
@@ -120,8 +126,9 @@ impl PeerClocks {
         {
             return false;
         }
-        // The peer read its clock between our request and now. Taking the nearest such moment, no
-        // delay makes a clock look wrong.
+        // The peer read its clock at some moment between our request and now, but we do not know
+        // when. Assume the moment that makes the two clocks differ least, so that network delay
+        // never makes a clock look wrong.
         let ours = now_us.clamp(asked_us, now);
         let distance = i64::try_from(ours.abs_diff(now_us)).unwrap_or(i64::MAX);
         self.ahead_us
@@ -132,18 +139,20 @@ impl PeerClocks {
         } else if self.ahead_us.len().saturating_sub(near)
             > committee.size().saturating_sub(committee.quorum())
         {
-            // More than the faulty replicas: they alone cannot make a replica pause.
+            // Stop signing only if more peers disagree than can be faulty. Then faulty peers alone
+            // cannot make this replica pause.
             self.status.is_confirmed = false;
         }
-        // One wrong peer must not make this clock look wrong. But a member that waits for its peers
-        // has no say itself, nor has a follower that reaches only one.
+        // Normally our own clock is included in the median, so that one wrong peer cannot make our
+        // clock look wrong. It is left out if we are a member whose clock is not confirmed, or a
+        // follower that reaches only one peer.
         let has_say = self.status.is_confirmed || (me.is_follower() && self.ahead_us.len() > 1);
         self.status.ahead_us = self.median(has_say);
         true
     }
 
-    /// Whether to compare again now. `retry_us` is the pause of a member whose clock is not
-    /// confirmed.
+    /// Returns whether the next comparison is due, and if so records it as begun. `retry_us` is the
+    /// interval for a member whose clock is not confirmed.
     pub(crate) fn begin_comparison(
         &mut self,
         now: u64,
@@ -151,8 +160,8 @@ impl PeerClocks {
         retry_us: u64,
         may_be_far: bool,
     ) -> bool {
-        // A follower signs nothing. It needs the time only to judge the age of cuts, and may reach
-        // few members.
+        // A follower compares less often. It signs nothing, needs the time only to judge the age of
+        // cuts, and may reach only a few members.
         let pause = match me.is_follower() {
             true if self.ahead_us.len() > 1 => COMPARE_US,
             true => FOLLOWER_RETRY_US,

@@ -5,14 +5,14 @@
 
 use std::cell::Cell;
 
-/// A known mistake, each taken from a schedule that breaks a naive version of the protocol.
+/// A deliberate mistake. Each comes from a schedule that breaks a naive version of the protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
-    /// A vote leaves before its record is synced.
+    /// A vote is sent before it is synced.
     SkipVoteSync,
-    /// `applied` leaves before its record is synced.
+    /// An applied record is sent before it is synced.
     SkipAppliedSync,
-    /// After a restart a vote is computed again instead of repeated.
+    /// After a restart, a vote is recomputed instead of resent.
     RecomputeVote,
     /// A batch's votes are combined with AND instead of counted per bit.
     AndInsteadOfCount,
@@ -27,7 +27,7 @@ pub enum Bug {
     IgnoreLock,
     /// Reports leave out bits of batches that an earlier cut has already listed.
     ForgetLateBits,
-    /// A new proposer ignores the value that view changes say was prepared.
+    /// A new proposer ignores the prepared value in the view changes.
     IgnorePrepared,
     /// Consumed credits stay in the inbox, and the next cut credits them again.
     CreditTwice,
@@ -35,11 +35,11 @@ pub enum Bug {
     KeepEpochOpen,
     /// A cut is stamped without regard to the headers whose credits it consumes.
     ForgetSourceClocks,
-    /// A contested slot is void although one of the joined reports does not list it.
+    /// A cut voids a contested slot although one of its reports does not list the slot.
     VoidUnlisted,
     /// A replica votes and applies at slots that its report has listed.
     IgnoreFreeze,
-    /// What is missing is asked of one replica alone, again and again.
+    /// A replica requests missing data from the same peer again and again.
     AskOneOnly,
     /// Log: a replica that suspects the sequencer signs entries and votes.
     VoteWhileDoubting,
@@ -59,9 +59,9 @@ pub enum Bug {
     CountLogVotesAcrossTerms,
     /// Log, n ≥ 4: q prepare votes make an entry final.
     AnswerAtFixed,
-    /// Log: a vote leaves before its record is synced.
+    /// Log: a vote is sent before it is synced.
     SkipLogSync,
-    /// Log, n ≥ 4: a commit vote is stored without the prepare votes behind it.
+    /// Log, n ≥ 4: a commit vote is stored without the prepare quorum that justifies it.
     ForgetPrepareVotes,
     /// Log: a replica waits the full time even though others suspect the sequencer already.
     FollowSlowly,
@@ -81,9 +81,9 @@ pub enum Bug {
     IgnoreRates,
     /// An object pays for an operation whose caller has chosen to pay.
     ChargeObjectForCaller,
-    /// Hierarchy: what one replica says of a triangle counts.
+    /// Hierarchy: a single replica's summary of a triangle is believed.
     BelieveOneReplica,
-    /// Progress: a report joins a cut whatever its stamp is.
+    /// Progress: a cut includes a report however far ahead its stamp is.
     JoinUncheckedStamp,
     /// Progress: a replica signs without having compared its clock with its peers'.
     SignWithWrongClock,
@@ -96,10 +96,10 @@ pub enum Bug {
     PrepareWithoutProof,
     /// Progress: entries of other terms use up the size of an answer.
     CountDroppedEntries,
-    /// Progress: an operation behind an expired one counts as waiting, and suspicions bring about
-    /// cuts without a pace.
+    /// Progress: an operation behind an expired one counts as waiting, and suspicions trigger cuts
+    /// without a rate limit.
     StormOfCuts,
-    /// Progress: a replica waits out every view in silence.
+    /// Progress: a replica waits for each view's full timeout without retransmitting.
     LongBackOff,
     /// Limits: a batch stays in the window as long as it has a lock.
     KeepLockedBatches,
@@ -109,7 +109,8 @@ pub enum Bug {
     TakeEveryCertifiedBatch,
     /// Limits: a cut consumes credits of any amount.
     ConsumeBeyondSupply,
-    /// Limits: a replica takes any credits for those that a cut names, if it holds as many.
+    /// Limits: a replica identifies the credits that a cut names by their count alone, ignoring the
+    /// chain's digest.
     CountCreditsOnly,
     /// Clocks: the time of a shard stands still while it is ahead.
     TimeStandsStill,
@@ -119,26 +120,26 @@ pub enum Bug {
     CloseAtOnce,
     /// Seats: a replica signs any payment as applied after its closing report.
     ApplyAfterClosing,
-    /// Seats, n = 3: the report of the replaced seat joins the closing cut.
+    /// Seats, n = 3: the closing cut includes the report of the replaced seat.
     JoinForgetfulReport,
     /// Seats: votes and certificates of a closed committee come back from the store.
     CountOldCertificates,
     /// Seats: the closing cut announces the same change again.
     AnnounceTwice,
-    /// Seats, n ≥ 4: the replaced seat has no say in the closing epoch.
+    /// Seats, n ≥ 4: the replaced seat's votes do not count in the closing epoch.
     LeaveOutOfNine,
     /// Seats: the header after a closing one may be stamped in the same round, so that global cuts
     /// skip the closing one.
     SkipClosingHeader,
     /// A store signs for a key that had its seat before the store first ran with it.
     VoteFromAbsentState,
-    /// A replica retires for an applied record that went with its newest deletion, or that it has
-    /// signed again since.
+    /// A replica stops voting because it lacks an applied record, although it has just pruned that
+    /// record or has signed it again since.
     RetireForDeletedRecord,
 }
 
 impl Bug {
-    /// Those that simulated networks catch.
+    /// The bugs that simulated networks catch.
     pub const ALL: [Bug; 27] = [
         Bug::SkipVoteSync,
         Bug::SkipAppliedSync,
@@ -169,8 +170,8 @@ impl Bug {
         Bug::BelieveOneReplica,
     ];
 
-    /// Those that stop or slow a shard and break nothing else. Simulated networks catch them too,
-    /// some only after many seeds.
+    /// The bugs that only stop or slow a shard. Simulated networks catch them too, some only after
+    /// many seeds.
     pub const PROGRESS: [Bug; 8] = [
         Bug::JoinUncheckedStamp,
         Bug::SignWithWrongClock,
@@ -182,7 +183,7 @@ impl Bug {
         Bug::LongBackOff,
     ];
 
-    /// Those that seeds with small limits catch.
+    /// The bugs that simulations with small limits catch.
     pub const LIMITS: [Bug; 5] = [
         Bug::KeepLockedBatches,
         Bug::DropLocksWithBatches,
@@ -191,7 +192,7 @@ impl Bug {
         Bug::CountCreditsOnly,
     ];
 
-    /// Those of the ordered log, which has a search of its own.
+    /// The bugs of the ordered log, which the simulator searches separately.
     pub const LOG: [Bug; 10] = [
         Bug::VoteWhileDoubting,
         Bug::ForgetDoubtInNextView,
@@ -205,7 +206,7 @@ impl Bug {
         Bug::ForgetPrepareVotes,
     ];
 
-    /// Those of a closing cut, which crafted schedules catch.
+    /// The bugs of a committee's closing cut, which crafted schedules catch.
     pub const SEATS: [Bug; 7] = [
         Bug::CloseAtOnce,
         Bug::ApplyAfterClosing,

@@ -1,5 +1,9 @@
-//! What the core asks of the world behind it: a [`Ledger`] for balances and cuts, a [`Reader`] for
-//! what is durable.
+//! The interfaces through which the protocol reaches its environment: a [`Ledger`] for balances,
+//! objects and cuts, and a [`Reader`] for the store. The store's columns are declared here too.
+//!
+//! The *live* state is that of the newest cut, plus the payments and log entries that this replica
+//! has applied since. A *slot* is one sequence number (seq) of one payer. A *lane* is a caller's
+//! sequence of operations on one object.
 
 use crate::budget::{Budget, Share, Used};
 use crate::routes::Routes;
@@ -31,36 +35,39 @@ macro_rules! columns {
 }
 
 columns! {
-/// Where a durable record belongs. The number is the first byte of its key on disk: it never
-/// changes and is never used again for something else. 0 and 255 stay free, so that every column
-/// has a key before and behind it.
+/// A column of the store. Each variant documents its rows as key → value.
+///
+/// The number is the first byte of the key on disk, so it never changes and is never reused. 0 and
+/// 255 stay free, so that there is a key before and after every column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum Column {
-    /// header digest → (batch, own vote if any).
+    /// header digest → (batch, our vote if any).
     Batch = 1,
-    /// (first epoch of the committee, gateway, number) big endian → header digest. Without the
-    /// number → the highest one that is deleted.
+    /// (first epoch of the committee, gateway, batch number) big endian → header digest. The key
+    /// without a batch number holds the gateway's watermark, the highest number that has been
+    /// pruned.
     Number = 2,
-    /// header digest → whether the batch is in the window, and not only a guest: batches not
-    /// forgotten yet.
+    /// The batches that are in memory: header digest → whether the batch is in the window, rather
+    /// than loaded only for the next cut.
     Live = 3,
-    /// header digest → certificate: all votes known. header digest ‖ index → certificate that
-    /// proves more.
+    /// header digest → a certificate with all known votes. header digest ‖ index → a further
+    /// certificate that certifies more payments than those votes.
     Certificate = 4,
-    /// (header digest, replica) → applied record, the largest known.
+    /// (header digest, replica) → that replica's applied record with the most bits.
     Applied = 5,
-    /// (epoch, view) big endian → own report.
+    /// (epoch, view) big endian → our report.
     Report = 6,
-    /// (epoch, view, phase) big endian → own cut vote.
+    /// (epoch, view, phase) big endian → our cut vote.
     CutVote = 7,
-    /// (epoch, view) big endian → own view change.
+    /// (epoch, view) big endian → our view change.
     ViewChange = 8,
-    /// epoch big endian → (value, prepare certificate), the highest known.
+    /// epoch big endian → (value, prepare certificate) of the highest view in which a value is
+    /// known to be prepared.
     Prepared = 9,
     /// epoch big endian → decision.
     Cut = 10,
-    /// epoch big endian → own signed header.
+    /// epoch big endian → the header that this replica has computed, with its signature if any.
     OwnHeader = 11,
     /// (shard level, shard index, epoch) big endian → certified header.
     Header = 12,
@@ -74,31 +81,40 @@ pub enum Column {
     Evidence = 15,
     /// peer shard → epoch of our newest certified header that changed a channel with it.
     LastChange = 16,
-    /// other shard → what its headers here have shown.
+    /// other shard → the newest epochs and acknowledgement known from its headers.
     Other = 17,
-    /// empty key → the newest own proposal.
+    /// empty key → our newest proposal.
     Proposal = 18,
-    /// The replica's ed25519 key, or nothing for a key of genesis → why that key has stopped voting
-    /// for good.
+    /// The replica's ed25519 key, or an empty key for one from genesis → why that key has stopped
+    /// voting for good.
     Retired = 19,
-    /// replica → its newest cut vote in a decided cut; of this replica, the newest it has cast.
+    /// replica → its newest cut vote in a decided cut. This replica's own row holds the newest cut
+    /// vote that it has cast.
     Seen = 23,
-    /// `pruned` → first epoch not deleted; `gap`, epoch of a fetched state → epoch of the newest
-    /// cut before it; `fetched` → the position of the log in the newest such state; `held`, a
-    /// replica's key → when this store first ran with that key; `histories` → the epoch after the
-    /// newest cut whose rows of `History` were left out.
+    /// Records of what this store has kept:
+    ///
+    /// - `pruned` → the first epoch that is not deleted;
+    /// - `thinned` → the first epoch of which more than the payments is kept;
+    /// - (`gap`, epoch of a fetched state) → the epoch of the newest cut before that state;
+    /// - `fetched` → the position of the log in the newest fetched state;
+    /// - (`held`, a replica's key) → when this store first ran with that key;
+    /// - `histories` → the epoch after the newest cut whose rows of `History` were left out;
+    /// - `written` → the bytes written in each span of epochs.
     Kept = 24,
-    /// (epoch big endian, header digest) → (gateway, number): batches forgotten with the cut of
-    /// that epoch. (The highest epoch, header digest) → the last such epoch: a batch can return as
-    /// a guest and be forgotten again.
+    /// The batches that have been evicted from memory. There are two kinds of rows:
+    ///
+    /// - (epoch big endian, header digest) → (gateway, number), where the epoch is that of the
+    ///   newest cut at the time of the eviction;
+    /// - (the highest possible epoch, header digest) → the epoch of the batch's last eviction. This
+    ///   is needed because a batch can be loaded and evicted again.
     Forgotten = 25,
     /// (shard level, shard index, closing epoch) big endian → hand-over. Never deleted.
     HandOver = 26,
-    /// (epoch big endian, payment id) → (): the rows of `Void` by epoch, so that they are found
-    /// again to be deleted.
+    /// (epoch big endian, payment id) → (). This lists the rows of `Void` by epoch, so that pruning
+    /// can find them.
     Voided = 27,
-    /// (payer, seq big endian) → a payment that this replica has voted for, whose batch has left
-    /// the window and whose slot no cut has passed.
+    /// (payer, seq big endian) → a payment that this replica has voted for, whose batch has been
+    /// evicted from memory and whose slot no cut has decided.
     Lock = 28,
     /// The ledger: number big endian → a row in the log of accounts.
     Account = 32,
@@ -110,48 +126,51 @@ pub enum Column {
     LedgerMeta = 35,
     /// payment id → (header digest, index, epoch of its cut).
     Payment = 36,
-    /// (address, epoch, side, number) → batch and index, or credit: account history.
+    /// The account histories: (address, epoch, whether paid or received, number) → a payment's
+    /// batch and index, or a credit.
     History = 37,
-    /// credited payment id → (source, credit number, epoch of the consuming cut).
+    /// The id of a credit → the epoch of the cut that has recorded it.
     Credited = 38,
-    /// epoch big endian → the payments of its cut whose rows in the three columns above are not all
-    /// written.
+    /// epoch big endian → the payments of that cut, while their rows in `Payment`, `History` and
+    /// `Credited` are not all written.
     Unindexed = 40,
     /// payment id → (header digest, index, epoch): payments known at a slot that the cut of that
     /// epoch voided.
     Void = 41,
-    /// epoch big endian → the same as in `Unindexed`, once all its rows are written: so they are
-    /// found again to be deleted.
+    /// epoch big endian → the cut's row from `Unindexed`, which moves here once all its index rows
+    /// are written, so that pruning can find them.
     Indexed = 42,
     /// The ledger: (height, index) big endian → hash of that complete subtree of the shard's
     /// history.
     HistoryNode = 43,
     /// (position, term) big endian → entry of the log.
     Entry = 44,
-    /// (position, term, phase) big endian → own vote for an entry. Empty key → the newest quorum of
-    /// prepare votes behind an own commit vote.
+    /// (position, term, phase) big endian → our vote for an entry. The empty key holds the newest
+    /// prepare quorum that one of our votes relies on.
     LogVote = 45,
-    /// operation id → (ordinal, outcome); operation id ‖ 1 → what its program has said, if
-    /// anything.
+    /// operation id → (ordinal, outcome). operation id ‖ 1 → the notes that its program has
+    /// emitted, if any.
     Outcome = 46,
-    /// last position of the log in a cut, big endian → (epoch, first position, term); of cuts with
-    /// new entries.
+    /// The cuts that have new log entries: the cut's last position, big endian → (epoch, first
+    /// position, term).
     LogCut = 47,
     /// The ledger: object ‖ key → value at the newest cut.
     Object = 48,
-    /// (object, position big endian) → (): the entries of the log in which an operation of that
-    /// object has run.
+    /// (object, position big endian) → the ordinals of the operations in that log entry that have
+    /// called the object.
     ObjectLog = 49,
     /// The ledger: epoch big endian → the parts of the state after that cut, and the root and count
     /// of its transaction trie. The row of genesis or of a fetched state has only the parts.
     Parts = 50,
-    /// The ledger: as `Account`. Each fetched state changes sides between the two.
+    /// The ledger: the second copy of `Account`. A fetched state is written to whichever of the two
+    /// is not in use.
     SecondAccount = 56,
-    /// The ledger: as `Object`, on the side of `SecondAccount`.
+    /// The ledger: the second copy of `Object`, which is in use together with `SecondAccount`.
     SecondObject = 57,
-    /// Single values of the node that runs the core: what its data directory is for.
+    /// Individual values of the node that runs the core, which identify what its data directory is
+    /// for.
     Meta = 64,
-    /// State of other parts of that node.
+    /// The state of the node's parts outside the core.
     Node = 65,
     /// (8 bytes of an id or of an address's hash, epoch big endian) → (): the archived epochs in
     /// which they occur. Empty key → the epochs that have such rows.
@@ -162,15 +181,15 @@ pub enum Column {
 /// One durable change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Write {
-    /// Where.
+    /// The column to change.
     pub column: Column,
-    /// Key inside the column.
+    /// The key within the column.
     pub key: Vec<u8>,
     /// The new value, or `None` to delete.
     pub value: Option<Vec<u8>>,
 }
 
-/// Read access to what the store holds, the writes of all earlier steps included.
+/// Read access to the store, including the writes of all earlier steps.
 pub trait Reader {
     /// The value at a key.
     fn get(&self, column: Column, key: &[u8]) -> Option<Vec<u8>>;
@@ -185,7 +204,7 @@ pub trait Reader {
     ) -> Vec<(Vec<u8>, Vec<u8>)>;
 }
 
-/// A payment whose hashes have been computed: its id, and its payer's address in the slot.
+/// A payment with its id and slot, which each take a hash to compute.
 #[derive(Clone, Copy, Debug)]
 pub struct Known<'a> {
     /// The slot.
@@ -197,7 +216,7 @@ pub struct Known<'a> {
 }
 
 impl<'a> From<&'a SignedPayment> for Known<'a> {
-    /// Cost: two hashes.
+    /// Computes the id and the slot, at the cost of two hashes.
     fn from(signed: &'a SignedPayment) -> Self {
         Known { slot: signed.payment.slot(), id: signed.payment.id(), payment: &signed.payment }
     }
@@ -206,9 +225,9 @@ impl<'a> From<&'a SignedPayment> for Known<'a> {
 /// A live account: the newest cut plus everything this replica has applied since.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct LiveAccount {
-    /// Spendable here and now: credits count once their payments are final.
+    /// The balance that can be spent now. Incoming payments count once they are final.
     pub balance: Amount,
-    /// Seq of the next payment that can be applied.
+    /// The seq of the next payment that can be applied.
     pub next_seq: Seq,
 }
 
@@ -218,31 +237,32 @@ impl From<smt_types::proof::Account> for LiveAccount {
     }
 }
 
-/// A payment that joined with a cut.
+/// A payment that a cut has newly included.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Joined {
-    /// Its slot.
+    /// The payment's slot.
     pub slot: Slot,
-    /// Its id.
+    /// The payment's id.
     pub id: PaymentId,
-    /// Its index among the payments that the cut was given; of several, the first.
+    /// The payment's index in the list that was passed to the cut. If the payment occurs there
+    /// several times, this is its first index.
     pub index: u32,
 }
 
 /// The payments and credits of a cut.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Arrivals {
-    /// Payments that join with this cut, in (payer, seq) order.
+    /// The payments that this cut newly includes, in (payer, seq) order.
     pub joined: Vec<Joined>,
-    /// What this shard's objects have sent and the history records, in the order of the log, and
-    /// then the cut's own refusals.
+    /// The credits that this shard's objects have sent and that the history records, in the order
+    /// of the log. They are followed by the replies to messages that the cut itself has refused.
     pub paid: Vec<Credit>,
-    /// The fee account and what it collects with this cut, unless that is nothing.
+    /// The fee account and the fees that it collects with this cut, or `None` if there are none.
     pub fees: Option<(Address, Amount)>,
 }
 
-/// The credits of consumed parcels that end in shard `here`, each with its source and number. The
-/// shard passes the others on.
+/// Returns the credits in `consumed` whose payee lives in shard `here`, each with its source and
+/// number. The shard relays the others.
 pub fn arrived(
     here: ShardAddress,
     consumed: &[(ShardAddress, Vec<Parcel>)],
@@ -286,45 +306,46 @@ pub fn history_order(one: &Credit, other: &Credit) -> std::cmp::Ordering {
 /// A shard's state at a cut, as its header commits to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Snapshot {
-    /// S.
+    /// The state hash, called S in protocol.md 4.6.
     pub state: Digest,
-    /// Sum of all balances.
+    /// The sum of all balances.
     pub supply: Amount,
-    /// Per-level sums.
+    /// The sums of money sent and received, for each level of the hierarchy.
     pub levels: SierpinskiClock,
-    /// Changed links.
+    /// The channels with other shards that this cut has changed.
     pub changes: LinkChanges,
-    /// Payments that had been applied here and fell out of the live state with this cut, ascending:
-    /// their slots were voided, or kept by another payment. Empty as long as nobody signs two
-    /// payments at one seq.
+    /// The payments that were applied here and that this cut has undone, in ascending order,
+    /// because it voided their slots or kept another payment there. This is empty unless a payer
+    /// has signed two payments with one seq.
     pub displaced: Vec<(Slot, PaymentId)>,
 }
 
 /// An operation that has run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ran {
-    /// Its number in the log.
+    /// The operation's number in the log.
     pub ordinal: u64,
-    /// Its id.
+    /// The operation's id.
     pub id: OperationId,
-    /// What came of it.
+    /// The operation's outcome.
     pub outcome: Outcome,
-    /// What its program has said.
+    /// The notes that its program has emitted while it ran.
     pub notes: Notes,
 }
 
-/// What came of an entry.
+/// The results of running one log entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Executed {
-    /// The operations that have run. Those that were not in turn have changed nothing and are left
-    /// out.
+    /// The operations that have run. An operation whose turn had not come has changed nothing, and
+    /// is left out.
     pub ran: Vec<Ran>,
     /// What each item has used.
     pub used: Vec<Used>,
 }
 
 impl Executed {
-    /// The operations that have run, each with its item in the `entry` that this came of.
+    /// Returns the operations that have run, each with its item in `entry`, which must be the entry
+    /// that these results belong to.
     pub fn with_items<'a>(&'a self, entry: &'a Entry) -> impl Iterator<Item = (&'a Ran, &'a Item)> {
         self.ran.iter().filter_map(|ran| {
             Some((ran, entry.items.get(usize::from(position_of(ran.ordinal).1))?))
@@ -332,13 +353,14 @@ impl Executed {
     }
 }
 
-/// What entries have done to the objects. Only the ledger that has lent them can read it.
+/// The changes that log entries have made to the objects. Only the ledger that has lent the objects
+/// can read them.
 pub type ObjectChanges = Arc<dyn Any + Send + Sync>;
 
 /// A copy of a shard's live objects, which any thread can run entries on.
 pub trait Runner: Send + Sync {
-    /// Runs the first of the log's next `entries`, and further ones until they have done some
-    /// milliseconds' work. The cuts that the entries deliver must have been executed.
+    /// Runs the first of the log's next `entries`, and further ones until a few milliseconds' work
+    /// is done. The cuts whose messages the entries deliver must have been executed.
     fn run(&self, entries: &[Arc<Entry>]) -> (Vec<Executed>, ObjectChanges);
 }
 
@@ -347,8 +369,8 @@ pub trait Runner: Send + Sync {
 pub struct LaneState {
     /// The seq that runs next.
     pub next: Seq,
-    /// The log's time at which the lane is forgotten and `next` is 0 again, microseconds.
-    /// `u64::MAX` if `next` is 0 already.
+    /// The log's time at which the ledger forgets the lane, so that `next` is 0 again, in
+    /// microseconds. It is `u64::MAX` if `next` is 0 already.
     pub until_us: u64,
     /// Whether the object takes operations. During an upgrade it does not.
     pub is_open: bool,
@@ -357,9 +379,10 @@ pub struct LaneState {
 /// Why the payer of a lane cannot cover an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Unpaid {
-    /// What is short.
+    /// What the payer is short of.
     pub shortage: Shortage,
-    /// How long a rate needs to recover, microseconds. `None` if waiting does not help.
+    /// How long the payer's spending rate needs to recover, in microseconds, or `None` if waiting
+    /// does not help.
     pub wait_us: Option<u64>,
 }
 
@@ -367,28 +390,28 @@ pub struct Unpaid {
 /// step of an upgrade.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Task {
-    /// From when on it can be done, microseconds since 1970.
+    /// The earliest time at which the task can run, in microseconds since 1970.
     pub time_us: u64,
-    /// The item that does it.
+    /// The log item that runs the task.
     pub item: Item,
 }
 
 /// Why a payment cannot be applied now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ApplyError {
-    /// Its seq is not the payer's next.
+    /// The payment's seq is not the payer's next.
     Seq {
-        /// The payer's next.
+        /// The payer's next seq.
         next: Seq,
     },
-    /// The balance does not cover it.
+    /// The payer's balance does not cover the payment.
     Unfunded {
         /// The balance.
         balance: Amount,
     },
 }
 
-/// Why a value cannot be executed.
+/// Why the value of a cut cannot be executed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CutError {
@@ -402,7 +425,7 @@ pub enum CutError {
         /// The other.
         second: PaymentId,
     },
-    /// A payment whose predecessor is in no cut.
+    /// The cut has a payment whose predecessor is in no cut.
     #[error("seq {} of {:?} joins before seq {next}", slot.seq, slot.payer)]
     Gap {
         /// The slot.
@@ -410,13 +433,13 @@ pub enum CutError {
         /// The payer's next seq.
         next: Seq,
     },
-    /// Debits exceed what the account holds, credits of the same cut included.
+    /// An account's debits exceed its balance, even with the credits of the same cut.
     #[error("account {0:?} would be negative")]
     Negative(Address),
-    /// A counter or sum does not fit.
+    /// A counter or a sum overflows.
     #[error("a counter of the ledger overflows")]
     Overflow,
-    /// A credit that is missing, or whose route does not lead from its source to this shard.
+    /// A credit is missing, or its route does not lead from its source to this shard.
     #[error("credit {number} of shard {source_shard} is missing, or has left its route")]
     ForeignCredit {
         /// The source.
@@ -426,32 +449,35 @@ pub enum CutError {
     },
 }
 
-/// A shard's balances: live ones that run ahead in memory, and those of the newest cut in the trie.
+/// A shard's balances and objects. The ledger holds their state at the newest cut in the trie, and
+/// the live state, which is ahead of that, in memory.
 pub trait Ledger {
     /// The live account, or `None` if the address has never been paid.
     fn account(&self, address: &Address) -> Option<LiveAccount>;
 
-    /// A hint that these accounts are about to be used, see
-    /// [`Table::prefetch`](crate::table::Table::prefetch). Changes nothing.
+    /// Hints that these accounts are about to be used, as in
+    /// [`Table::prefetch`](crate::table::Table::prefetch). This changes no state.
     fn prefetch(&self, addresses: &[Address]);
 
-    /// Applies a certified payment to the live state: debits the payer. The payee is credited by
-    /// [`Ledger::credit`].
+    /// Applies a certified payment to the live state by debiting the payer. The payee is credited
+    /// later, by [`Ledger::credit`].
     ///
     /// # Errors
-    /// [`ApplyError`] if it is not the payer's next or not funded; nothing is changed then.
+    /// [`ApplyError`] if the payment is not the payer's next or is not funded. Nothing is changed
+    /// then.
     fn apply(&mut self, payment: Known<'_>) -> Result<(), ApplyError>;
 
-    /// Credits the payee, if it lives here, of a payment that has been applied and is final. Once
-    /// for each payment, and never for one that a cut holds: the cut has credited it.
+    /// Credits the payee of a payment that is applied and final, if the payee lives in this shard.
+    /// Call it once per payment, and never for one that is in a cut, because the cut has credited
+    /// it.
     fn credit(&mut self, payment: Known<'_>);
 
-    /// Next seq of the payer at the newest cut: every slot below is in a cut or void.
+    /// Returns the payer's next seq as of the newest cut. Every lower slot is in a cut or void.
     fn cut_seq(&self, payer: &Address) -> Seq;
 
-    /// Checks whether `payments` could join the newest cut together with `credits`, changing
-    /// nothing. What is worked out may be kept for [`Ledger::begin_cut`]: a cut is checked when it
-    /// is proposed and prepared, and is the same when decided.
+    /// Checks whether a cut of `payments` and `credits` can follow the newest cut, without changing
+    /// the state. The ledger may cache its work for [`Ledger::begin_cut`], because the same value
+    /// is checked when it is proposed and prepared, and executed when it is decided.
     ///
     /// # Errors
     /// [`CutError`] naming the first fault.
@@ -462,13 +488,15 @@ pub trait Ledger {
         credits: &[(ShardAddress, Vec<Parcel>)],
     ) -> Result<(), CutError>;
 
-    /// Begins to execute a cut: `payments` (any order, repetitions and already joined ones allowed)
-    /// and the consumed `credits` (the parcels of each source, from its cursor on) join.
-    /// [`Ledger::continue_cut`] does the work. Until it is done, the newest cut is the one before.
-    /// `slice`: accounts and payments to be hashed at a time.
+    /// Begins to execute a cut. [`Ledger::continue_cut`] does the work, and until it has finished,
+    /// the previous cut remains the newest.
+    ///
+    /// `payments` may be in any order, and may include duplicates and payments of earlier cuts.
+    /// `credits` are the consumed parcels of each source, from its cursor on. `slice` is the number
+    /// of accounts and payments to hash at a time.
     ///
     /// # Errors
-    /// [`CutError`]; nothing is begun then.
+    /// [`CutError`], in which case nothing has begun.
     fn begin_cut(
         &mut self,
         value: &CutValue,
@@ -477,12 +505,14 @@ pub trait Ledger {
         slice: usize,
     ) -> Result<Arrivals, CutError>;
 
-    /// Goes on with the cut that was begun, for some milliseconds. `None` if there is more to do.
-    /// With the last call all of the cut takes effect: payments that the live state lacks are
-    /// applied to it too, credits first, and durable changes go to `writes`.
+    /// Works on the cut that has begun for a few milliseconds. Returns `None` if more work remains.
+    ///
+    /// The whole cut takes effect with the last call. That call also updates the live state with
+    /// the cut's payments that this replica had not applied, crediting before it debits. It appends
+    /// the durable changes to `writes`.
     fn continue_cut(&mut self, writes: &mut Vec<Write>) -> Option<Snapshot>;
 
-    /// Executes a cut at once.
+    /// Executes a whole cut in one call.
     ///
     /// # Errors
     /// As [`Ledger::begin_cut`].
@@ -510,71 +540,77 @@ pub trait Ledger {
     /// The rules after the newest cut.
     fn rules(&self) -> Rules;
 
-    /// Makes `rules` hold after the cut that has been begun. No entry of the log may have been run
-    /// beyond that cut.
+    /// Switches to `rules` after the cut that has begun. No log entry beyond that cut may have run.
     fn change_rules(&mut self, rules: Rules);
 
     /// All channels at the newest cut.
     fn channels(&self) -> LinkChanges;
 
-    /// Our outbox for `peer` at the newest cut.
+    /// Returns what we have sent to `peer` as of the newest cut.
     fn outbox(&self, peer: ShardAddress) -> Channel;
 
-    /// Our cursor on `peer`'s outbox at the newest cut.
+    /// Returns what we have consumed of `peer`'s credits as of the newest cut.
     fn cursor(&self, peer: ShardAddress) -> Channel;
 
     /// The newest cut's epoch.
     fn epoch(&self) -> Epoch;
 
-    /// A lane in the live state. `None` if the shard has no such object.
+    /// Returns the live state of a lane, or `None` if the shard has no such object.
     fn lane(&self, lane: &LaneId) -> Option<LaneState>;
 
-    /// The seq that runs next in a lane. A lane outlasts its object, so this also tells what has
-    /// run at one that has been removed.
+    /// Returns the seq that runs next in a lane. A lane outlasts its object, so this also works for
+    /// an object that has been removed.
     fn next_seq(&self, lane: &LaneId) -> Seq;
 
-    /// The log's time: that of the last entry that has been run, microseconds.
+    /// Returns the log's time, which is that of the last entry that has run, in microseconds.
     fn log_time_us(&self) -> u64;
 
-    /// Position of the last entry of the log that has been run.
+    /// Returns the position of the last log entry that has run.
     fn ran(&self) -> u64;
 
-    /// What can be done at `time_us`: the oldest delivery, the next step of up to `limit` upgrades,
-    /// and the first call of up to `limit` objects, those first whose turn came first.
+    /// Returns the tasks that can run at `time_us`, in the order in which their turns came. They
+    /// are:
+    ///
+    /// - the oldest delivery;
+    /// - the next step of each upgrade, for up to `limit` upgrades;
+    /// - the first queued call of each object, for up to `limit` objects.
     fn tasks(&self, time_us: u64, limit: usize) -> Vec<Task>;
 
-    /// The item of such a task and those that can follow it in the same entry, up to `limit` in
-    /// all.
+    /// Returns `first`, which is the item of a task, followed by the items of the tasks that can
+    /// come after it in the same log entry. It returns up to `limit` items in all.
     fn tasks_from(&self, first: &Item, time_us: u64, limit: usize) -> Vec<Item>;
 
-    /// The buckets after the last entry that has been run.
+    /// Returns the state of the objects' budget after the last entry that has run.
     fn budget(&self) -> Budget;
 
-    /// Bytes that the entries have used which have been run and are in no cut.
+    /// Returns the bytes used by the entries that have run and are in no cut yet.
     fn uncut_bytes(&self) -> u64;
 
-    /// The rates of the buckets after the newest cut.
+    /// Returns the refill rates of the objects' budget after the newest cut.
     fn budgets(&self) -> Budgets;
 
-    /// Makes `budgets` hold after the cut that has just been begun. No entry of the log may have
-    /// been run beyond that cut.
+    /// Switches to `budgets` after the cut that has just begun. No log entry beyond that cut may
+    /// have run.
     fn change_budgets(&mut self, budgets: Budgets);
 
     /// The share of the budget that the operations of a lane use.
     fn share(&self, lane: &LaneId) -> Share;
 
-    /// The weight of a holder's share; at least 1.
+    /// Returns the storage units of a key or object, and at least 1. They are the weight of its
+    /// share of the budget.
     fn units(&self, holder: &Address) -> u32;
 
-    /// Why the payer of a lane cannot cover the most that an operation may cost at `time_us`.
-    /// `None` if it can, or if work is free.
+    /// Returns why the payer of a lane cannot cover the highest possible cost of an operation at
+    /// `time_us`. Returns `None` if the payer can, or if work is free.
     fn unpaid(&self, lane: &LaneId, time_us: u64) -> Option<Unpaid>;
 
-    /// A copy of the live objects for the executor. They stay as they are until
-    /// [`Ledger::return_objects`]: what cuts bring for them meanwhile is added then.
+    /// Returns a copy of the live objects for the executor. The ledger's own objects stay unchanged
+    /// until [`Ledger::return_objects`]. If cuts bring anything for the objects meanwhile, that
+    /// call adds it.
     fn lend_objects(&mut self) -> Arc<dyn Runner>;
 
-    /// Takes what entries have done to that copy. A cut takes the changes of the entries up to its
-    /// end, all of which are back by then.
+    /// Applies the changes that log entries have made to the copy from `lend_objects`. A cut
+    /// includes the changes of all entries up to its end, so those changes must be returned before
+    /// the cut begins.
     fn return_objects(&mut self, changes: ObjectChanges);
 }

@@ -1,20 +1,35 @@
-//! Deleting what old epochs have left: everything, for a replica that keeps only its last ones; for
-//! all others what no payment needs.
+//! Deletes the records of old epochs from the store.
 //!
-//! Everything that grows is filed by epoch, or found from something that is: paid debts
-//! ([`crate::index`]) lead to histories and look-ups by id, notes of forgotten batches to batches
-//! with their votes. So nothing has to be remembered of how far a deletion has come: whatever is
-//! older than the [`Horizon`] is deleted, in slices, also after a crash. The first write says from
-//! which epoch on everything is there ([`stored::pruned`]); readers take nothing of earlier ones
-//! for complete.
+//! A replica that retains only its last epochs deletes everything older. Any other replica *thins*
+//! old epochs: it keeps their payments, and deletes what no payment needs.
 //!
-//! A batch's number goes with it, and raises its gateway's watermark ([`stored::watermark`]). No
-//! number up to that is voted on again.
+//! Pruning need not store its progress. It deletes whatever is older than the [`Horizon`], in
+//! slices, and simply starts again after a crash. That works because every record that accumulates
+//! is keyed by epoch, or can be found from a record that is:
 //!
-//! What stays, however old: the newest record of each kind that this replica has signed, each
-//! gateway's newest batch, evidence, batches that are not forgotten, hand-overs and closing
-//! headers, the nodes of the history, credits that are not consumed, and the newest header of
-//! either side that lists a channel.
+//! - Each cut has a record in the index ([`crate::index`]). It leads to the cut's rows in the
+//!   account histories, and to the rows that find its payments by id.
+//! - When a batch is evicted from memory, a *note* is written under the current epoch. It leads to
+//!   the batch and its votes.
+//!
+//! Before it deletes anything, pruning records the first epoch that stays complete
+//! ([`stored::pruned`]). Readers treat all earlier epochs as incomplete.
+//!
+//! Each gateway numbers its batches, and a replica stores the numbers so that it votes only once on
+//! each. Deleting a batch also deletes its number. So pruning raises the gateway's *watermark*
+//! ([`stored::watermark`]), the highest deleted number, and no number up to it is ever voted on
+//! again.
+//!
+//! These records are kept however old they are:
+//!
+//! - the newest record of each kind that this replica has signed;
+//! - each gateway's newest batch, and the batches that are still in memory;
+//! - evidence of misbehaviour;
+//! - hand-overs, and the last header of each closed committee;
+//! - the nodes of the hash tree over the shard's history;
+//! - credits that are not consumed;
+//! - for each channel, the newest header of either shard that *lists* it. A header lists the
+//!   channels that its cut has changed, and so proves their state.
 
 mod retention;
 
@@ -30,31 +45,34 @@ use smt_types::message::MAX_MESSAGE_BYTES;
 use smt_types::{BatchNumber, Canonical, Digest, Epoch, ReplicaIndex, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Fewest epochs that can be kept: as many cuts are caught up one by one by a replica that was
-/// away.
+/// The fewest epochs that a replica can retain. A replica that has been offline catches up on this
+/// many cuts one by one.
 pub const RETAINED_MIN: u64 = 64;
 
-/// Epochs of which a replica that deletes no payments keeps everything: some hours, longer than
-/// others need to hear of them.
+/// The number of epochs that a replica which keeps all payments retains in full. That is some
+/// hours, longer than other nodes need to fetch them.
 pub const WHOLE_EPOCHS: u64 = 8_192;
 
-/// Headers stay for so many epochs at least: proving a cut takes time, and needs them at its end.
+/// The fewest epochs for which headers are kept. Proving a cut takes time, and still needs the
+/// headers at its end.
 pub(crate) const HEADERS_MIN: u64 = 1024;
 
-/// Rows deleted at once: as many as a commit takes in a millisecond or two.
+/// The most rows deleted in one slice: as many as the store commits in a millisecond or two.
 const SLICE_ROWS: usize = 1024;
 
-/// Batches deleted at once, each with some rows beside it; and rows looked at that may be long.
+/// The most batches deleted in one slice, each of which has several rows. It also limits how many
+/// potentially large rows are read at once.
 const SLICE_LONG: usize = 64;
 
-/// Entries of the log read at once, and the bytes of entries after which a slice ends.
+/// The number of log entries read at once. A slice ends after `SLICE_BYTES` bytes of entries.
 const PAGE_ENTRIES: usize = 8;
 const SLICE_BYTES: usize = 4 << 20;
 
-/// Rows that an epoch mostly has in a column at most.
+/// The number of rows that one epoch or log position usually has in a column at most.
 const ROWS_A_NUMBER: u64 = 8;
 
-/// What is filed by its epoch alone.
+/// The columns whose keys begin with an epoch, and whose rows can be deleted without looking
+/// anything else up.
 const BY_EPOCH: [Column; 7] = [
     Column::Report,
     Column::CutVote,
@@ -65,24 +83,25 @@ const BY_EPOCH: [Column; 7] = [
     Column::Parts,
 ];
 
-/// What is old.
+/// The boundaries before which records are deleted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Horizon {
-    /// The first epoch of the own shard that stays.
+    /// The first epoch of our shard that is kept.
     pub epoch: Epoch,
-    /// The first that stays whole: of those between the two only payments do.
+    /// The first epoch that is kept in full. From `epoch` up to here, only the payments are kept.
     pub whole: Epoch,
-    /// By shard, the first header that stays; with those before go our credits that they show as
-    /// consumed.
+    /// For each shard, the epoch of the first header that is kept. If an earlier header shows that
+    /// the shard has consumed credits of ours, those credits are deleted too.
     pub headers: BTreeMap<ShardAddress, Epoch>,
-    /// By shard, a later epoch before which such credits go already: they are many, and provers
-    /// need only the headers.
+    /// For each shard, an epoch that lets our credits be deleted sooner than the headers. A credit
+    /// is deleted once a header before this epoch shows that the shard has consumed it. Credits
+    /// take much space, and provers need only the headers.
     pub credits: BTreeMap<ShardAddress, Epoch>,
 }
 
 impl Horizon {
-    /// For a replica of shard `here` that has decided `decided` and keeps `retained` epochs, or
-    /// with 0 all payments.
+    /// Returns the horizon of a replica of shard `here` whose newest cut is `decided`. It keeps
+    /// `retained` epochs, or all payments if `retained` is 0.
     #[must_use]
     pub fn new(reader: &dyn Reader, here: ShardAddress, decided: Epoch, retained: u64) -> Horizon {
         let whole = if retained == 0 { WHOLE_EPOCHS } else { retained };
@@ -102,7 +121,8 @@ impl Horizon {
     }
 }
 
-/// The first position of the log that is in no cut before `epoch`; 0 if that is not known.
+/// Returns the first position of the log that no cut before `epoch` includes, or 0 if that is not
+/// known.
 fn first_position(reader: &dyn Reader, epoch: Epoch) -> u64 {
     let Some(end) = stored::decision(reader, epoch).map(|decision| decision.value.log.end.position)
     else {
@@ -114,40 +134,46 @@ fn first_position(reader: &dyn Reader, epoch: Epoch) -> u64 {
     }
 }
 
-/// Finds what is older than a horizon. It reads committed records and may run beside the replica.
+/// Finds the records that are older than a horizon, and returns the writes that delete them. It
+/// reads only committed records, so it may run concurrently with the replica.
 #[derive(Debug)]
 pub struct Pruner {
     here: ShardAddress,
     /// The epoch whose index rows are being deleted.
     owed: Option<Owed>,
-    /// Where to go on in a column below a prefix: everything before has been deleted or spared.
-    /// Looking from the start would read the marks of all deleted rows.
+    /// Where to resume scanning, for each column and key prefix. All earlier rows have been deleted
+    /// or deliberately kept. Scanning from the start each time would read the tombstones of all
+    /// deleted rows.
     passed: BTreeMap<(Column, Vec<u8>), Vec<u8>>,
-    /// By shard: the next of its headers to be read, and how many of our credits those before show
-    /// as consumed.
+    /// The progress of reading each other shard's old headers, to find the credits of ours that can
+    /// be deleted. The first field is the epoch of the next header to read. The second is the
+    /// number of our credits that the shard has consumed, according to the headers read so far.
     consumed: BTreeMap<ShardAddress, (Epoch, u64)>,
-    /// Headers that were spared as the newest ones to list a channel. They go once a later header
-    /// lists it.
+    /// The old headers that were kept because each is the newest proof of some channel's state.
+    /// Such a header is deleted once a later header proves the state of that channel.
     spared: BTreeSet<(ShardAddress, Epoch)>,
 }
 
 type Row = (Vec<u8>, Vec<u8>);
 
 impl Pruner {
-    /// For a store of a replica of shard `here`. Begins at the oldest records, and so finds what an
-    /// earlier one has spared.
+    /// Creates a pruner for the store of a replica of shard `here`. It starts at the oldest
+    /// records, so it also finds those that an earlier pruner has spared.
     #[must_use]
     pub fn new(here: ShardAddress) -> Pruner {
-        // The row with the empty key stays: it is no vote for a position.
+        // Start the scan of `Column::LogVote` after the empty key. That row is not an old vote and
+        // must never be deleted. It holds the newest quorum of prepare votes for the log, which our
+        // own votes rely on.
         let passed = BTreeMap::from([((Column::LogVote, Vec::new()), vec![0])]);
         Pruner { here, owed: None, passed, consumed: BTreeMap::new(), spared: BTreeSet::new() }
     }
 
-    /// The next deletions, to be committed as one set, and before the next call. None when all that
-    /// is left is younger than `horizon`.
+    /// Returns the next slice of deletions. The caller must commit them atomically, before the next
+    /// call. The result is empty when nothing older than `horizon` is left.
     pub fn next(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         if stored::pruned(reader) < horizon.epoch {
-            // Rows that a cut still owes are written first: they need its batches.
+            // Wait until the old cuts' pending index rows are written, because writing them needs
+            // the cuts' batches.
             let unpaid = reader.range(Column::Unindexed, &[], &[], 1);
             let is_paid =
                 unpaid.first().is_none_or(|(key, _)| *key >= stored::epoch_key(horizon.epoch));
@@ -156,7 +182,8 @@ impl Pruner {
         if stored::thinned(reader) < horizon.whole {
             return vec![stored::put_thinned(horizon.whole)];
         }
-        // Index rows are found by what is in the batches, so those go later.
+        // Delete the index rows before the batches, because they are found through the batches'
+        // contents.
         let steps = [
             Pruner::index,
             Pruner::voids,
@@ -173,8 +200,8 @@ impl Pruner {
             .unwrap_or_default()
     }
 
-    /// Up to `limit` rows of a column with `prefix` and a number before `end` that have not been
-    /// passed.
+    /// Returns up to `limit` rows of a column, from where the last slice ended, whose keys consist
+    /// of `prefix` and a number below `end`.
     fn old(
         &self,
         reader: &dyn Reader,
@@ -187,8 +214,8 @@ impl Pruner {
         let number = |key: &[u8]| {
             key.get(prefix.len()..)?.first_chunk::<8>().map(|bytes| u64::from_be_bytes(*bytes))
         };
-        // The first one says how many there can be: rows behind the last old one would be read in
-        // vain, and may be long.
+        // Estimate from the first row how many old rows there can be. Rows beyond the last old one
+        // would be read in vain, and may be large.
         let first = reader.range(column, prefix, from, 1).first().and_then(|(key, _)| number(key));
         let left = first.map_or(0, |first| end.saturating_sub(first)).saturating_mul(ROWS_A_NUMBER);
         let mut rows = match usize::try_from(left).unwrap_or(usize::MAX).min(limit) {
@@ -201,12 +228,14 @@ impl Pruner {
         rows
     }
 
+    /// Moves the resume point of a column and prefix past `rows`.
     fn pass(&mut self, column: Column, prefix: &[u8], rows: &[Row]) {
         if let Some((last, _)) = rows.last() {
             self.passed.insert((column, prefix.to_vec()), [last.as_slice(), &[0]].concat());
         }
     }
 
+    /// Deletes a slice of the index rows of old cuts.
     fn index(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let mut writes = Vec::new();
         while writes.is_empty() {
@@ -216,15 +245,16 @@ impl Pruner {
                 let Some((key, value)) = rows.first() else { break };
                 self.owed = Owed::read(key, value, reader);
             }
-            // A damaged row is skipped: what it refers to stays.
+            // Skip a damaged row, and keep the rows that it refers to.
             let Some(owed) = &mut self.owed else { continue };
-            if owed.take_back(|write| writes.push(write)) {
+            if owed.delete_rows(|write| writes.push(write)) {
                 self.owed = None;
             }
         }
         writes
     }
 
+    /// Deletes a slice of the records of payments whose slots old cuts have voided.
     fn voids(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let rows = self.old(reader, Column::Voided, &[], horizon.epoch.0, SLICE_ROWS);
         self.pass(Column::Voided, &[], &rows);
@@ -235,6 +265,7 @@ impl Pruner {
         rows.into_iter().flat_map(both).collect()
     }
 
+    /// Deletes a slice of the batches evicted in old epochs, and raises their gateways' watermarks.
     fn batches(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let rows = self.old(reader, Column::Forgotten, &[], horizon.epoch.0, SLICE_LONG);
         self.pass(Column::Forgotten, &[], &rows);
@@ -254,7 +285,8 @@ impl Pruner {
             if let Some((digest, (gateway, number))) =
                 note.filter(|(digest, _)| is_last_note(reader, &key, digest))
             {
-                // None has it if another batch had the number first.
+                // Find the committee in which this number belongs to this batch. There is none if
+                // the gateway had already used the number for another batch.
                 let has_it =
                     |since: &Epoch| stored::number(reader, *since, gateway, number) == Some(digest);
                 let since = committees.iter().copied().find(has_it);
@@ -263,8 +295,10 @@ impl Pruner {
                     *newest.entry((since, gateway)).or_insert_with(find) == Some(number)
                 });
                 if is_newest {
-                    // The gateway goes on from it, and may ask for what it has signed last. Looked
-                    // at again with the next epochs.
+                    // Keep the gateway's newest batch. The gateway's numbering continues from it,
+                    // and after a restart the gateway may ask us for the last batch that it has
+                    // signed. Move the note to a later epoch, so that a later pass checks the batch
+                    // again.
                     let later = stored::forgotten_key(horizon.epoch, &digest);
                     writes.push(Write {
                         column: Column::Forgotten,
@@ -294,8 +328,8 @@ impl Pruner {
         writes
     }
 
-    /// Entries of the log in old cuts, with what came of their operations; own votes go earlier, as
-    /// those for cuts do.
+    /// Deletes the log entries of old cuts with their operations' outcomes. Our log votes are
+    /// deleted earlier, when an epoch is thinned, like our cut votes.
     fn log(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let [first, whole] = [horizon.epoch, horizon.whole.max(horizon.epoch)]
             .map(|epoch| first_position(reader, epoch));
@@ -334,13 +368,14 @@ impl Pruner {
         rows.into_iter().map(|(key, _)| stored::delete(column, key)).collect()
     }
 
+    /// Deletes a slice of the old rows of the columns in `BY_EPOCH`.
     fn cuts(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         for column in BY_EPOCH {
             loop {
                 let mut rows =
                     self.old(reader, column, &[], horizon.whole.max(horizon.epoch).0, SLICE_LONG);
-                // The newest row stays. It is not passed, because it goes once there is a newer
-                // one.
+                // Keep the column's newest row. Do not move the resume point past it, because it
+                // must be deleted once there is a newer one.
                 rows.pop_if(|(key, _)| {
                     reader.range(column, &[], &[key.as_slice(), &[0]].concat(), 1).is_empty()
                 });
@@ -348,8 +383,8 @@ impl Pruner {
                     break;
                 }
                 self.pass(column, &[], &rows);
-                // A cut says what has become of the slots of its epoch, and is needed as long as
-                // there are payments of it.
+                // Keep a cut as long as its payments are kept, because it records what became of
+                // their slots.
                 let has_payments = |key: &[u8]| {
                     let is_kept = key >= stored::epoch_key(horizon.epoch).as_slice();
                     let owes = || {
@@ -369,8 +404,8 @@ impl Pruner {
         Vec::new()
     }
 
-    /// Our credits that old headers of other shards show as consumed. No history points to them, so
-    /// they go even if all payments stay.
+    /// Deletes our outgoing credits that old headers of other shards acknowledge. No history refers
+    /// to them, so they are deleted even if all payments are kept.
     fn credits(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let here = self.here;
         for (shard, first) in horizon.headers.iter().filter(|(shard, _)| **shard != here) {
@@ -398,6 +433,7 @@ impl Pruner {
         Vec::new()
     }
 
+    /// Deletes a slice of old headers, except closing ones and the newest that list a channel.
     fn headers(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let changes = reader.range(Column::LastChange, &[], &[], usize::MAX);
         let ours = changes
@@ -438,10 +474,12 @@ impl Pruner {
     }
 }
 
-/// Whether a batch has not returned as a guest since the note with this key. If it has, it leaves
-/// another note when it is forgotten once more.
+/// Returns whether the note at `key` is the batch's last note, so that the batch may be deleted.
+/// That is not the case if the batch has since been loaded again for a cut. Its next eviction
+/// leaves another note, and the batch is deleted through that one.
 fn is_last_note(reader: &dyn Reader, key: &[u8], digest: &Digest) -> bool {
-    // In the order in which a batch moves, so that none is missed on its way.
+    // The replica may be evicting the batch right now, which moves it from `Live` to `Forgotten`.
+    // Read the columns in that same order, so that we see the batch in at least one of them.
     let last = || reader.get(Column::Forgotten, &stored::last_forgotten_key(digest));
     let is_passed = |last: Vec<u8>| {
         Epoch::from_bytes(&last, 8).is_ok_and(|last| *stored::forgotten_key(last, digest) <= *key)
@@ -449,7 +487,7 @@ fn is_last_note(reader: &dyn Reader, key: &[u8], digest: &Digest) -> bool {
     reader.get(Column::Live, &digest.0).is_none() && last().is_none_or(is_passed)
 }
 
-/// The deletions of a batch, with the votes and applied records for it.
+/// Returns the writes that delete a batch with its votes and applied records.
 fn batch_rows(reader: &dyn Reader, digest: &Digest) -> Vec<Write> {
     let key = digest.0.to_vec();
     let mut writes = vec![stored::delete(Column::Forgotten, stored::last_forgotten_key(digest))];

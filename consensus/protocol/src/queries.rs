@@ -1,4 +1,4 @@
-//! What the driver may ask of a replica's state. Nothing here changes it.
+//! Read-only queries of a replica's state, for the node or simulator that drives it.
 
 use crate::certify::Position;
 use crate::context::Voting;
@@ -16,11 +16,13 @@ use smt_types::{
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// A payment, with header digest and index of its batch. Queued ones have none.
+/// A payment with its batch's header digest and its index in that batch, or `None` while it waits
+/// in the mempool.
 pub type Found = (SignedPayment, Option<(Digest, u16)>);
 
 impl<L: Ledger> Replica<L> {
-    /// Which replica this is: a follower while the committee does not have its key.
+    /// Returns this replica's id. It is a follower's id while the committee does not have the
+    /// replica's key.
     #[must_use]
     pub fn me(&self) -> NodeId {
         self.id.node
@@ -32,7 +34,7 @@ impl<L: Ledger> Replica<L> {
         &self.id.committee
     }
 
-    /// The shard's committees up to that one.
+    /// Returns the shard's committees up to the current one.
     #[must_use]
     pub fn succession(&self) -> &Succession {
         &self.id.succession
@@ -44,14 +46,14 @@ impl<L: Ledger> Replica<L> {
         self.parts.epoch.header.rules
     }
 
-    /// What a cut has announced and does not hold yet.
+    /// Returns the reconfiguration that a cut has announced and that has not taken effect yet.
     #[must_use]
     pub fn announced(&self) -> Option<&Reconfiguration> {
         self.parts.epoch.announced.as_ref()
     }
 
-    /// Epoch and approvals of each seat's newest report in this committee, since this replica
-    /// started.
+    /// Returns the epoch and the approvals of each seat's newest report. It covers the current
+    /// committee, since this replica started.
     #[must_use]
     pub fn reported(&self) -> &BTreeMap<ReplicaIndex, (Epoch, Vec<Reconfiguration>)> {
         &self.parts.epoch.reported
@@ -64,7 +66,7 @@ impl<L: Ledger> Replica<L> {
         &self.parts.epoch.reported_at
     }
 
-    /// Whether this replica may sign, and why not.
+    /// Returns whether this replica may sign, and the reason if it may not.
     #[must_use]
     pub fn voting(&self) -> &Voting {
         &self.right.voting
@@ -88,7 +90,7 @@ impl<L: Ledger> Replica<L> {
         &self.ledger
     }
 
-    /// The ledger, for what changes no balance: keeping a cut readable.
+    /// Returns the ledger for changes that affect no balance, such as keeping a cut readable.
     pub fn ledger_mut(&mut self) -> &mut L {
         &mut self.ledger
     }
@@ -99,26 +101,27 @@ impl<L: Ledger> Replica<L> {
         self.parts.epoch.decided
     }
 
-    /// Epochs that this replica has not decided and of which it has seen a header with its quorum.
+    /// Returns how many epochs this replica is behind the newest certified header that it has seen.
     #[must_use]
     pub fn behind(&self) -> u64 {
         self.parts.epoch.shown.0.saturating_sub(self.parts.epoch.decided.0)
     }
 
-    /// Wall time of the newest decided cut, microseconds since 1970; that of the genesis header
-    /// before the first.
+    /// Returns the time of the newest decided cut, or of the genesis header before the first cut,
+    /// in microseconds since 1970.
     #[must_use]
     pub fn cut_time_us(&self) -> u64 {
         self.clocks.cut_us()
     }
 
-    /// Time from one cut to the next, microseconds.
+    /// Returns the length of an epoch, in microseconds.
     #[must_use]
     pub fn epoch_us(&self) -> u64 {
         self.id.params.epoch_us
     }
 
-    /// How many of our credits `peer` has consumed, as far as its newest header here says.
+    /// Returns how many of our credits `peer` has consumed, according to the newest header that we
+    /// have of it.
     #[must_use]
     pub fn consumed_by(&self, peer: ShardAddress) -> u64 {
         self.parts.links.remote_headers.consumed_by(peer)
@@ -132,31 +135,32 @@ impl<L: Ledger> Replica<L> {
             .map(|link| (link.peer, link.sent.count.saturating_sub(self.consumed_by(link.peer))))
     }
 
-    /// Payments in the gateway's queue.
+    /// Returns the number of payments in the mempool.
     #[must_use]
     pub fn queued(&self) -> usize {
-        self.parts.certify.pool.len()
+        self.parts.certify.mempool.len()
     }
 
-    /// Operations that wait for an entry of the log.
+    /// Returns the number of operations in the mempool.
     #[must_use]
     pub fn pooled(&self) -> usize {
         self.parts.order.pooled()
     }
 
-    /// The rates of the shard's buckets after the newest cut.
+    /// Returns the refill rates of the objects' budget after the newest cut.
     #[must_use]
     pub fn budgets(&self) -> smt_types::Budgets {
         self.ledger().budgets()
     }
 
-    /// Payments that the gateway's queue has room for.
+    /// Returns how many more payments the mempool has room for.
     #[must_use]
     pub fn room(&self) -> usize {
-        self.parts.certify.pool.room(self.id.params.hold_max)
+        self.parts.certify.mempool.room(self.id.params.hold_max)
     }
 
-    /// Live batches and the payments in them.
+    /// Returns the number of batches that are in memory to be voted on and applied, and the number
+    /// of their payments.
     #[must_use]
     pub fn live(&self) -> (usize, usize) {
         let loads = self.parts.certify.load.values();
@@ -165,20 +169,20 @@ impl<L: Ledger> Replica<L> {
         })
     }
 
-    /// Slots for which two payments are known.
+    /// Returns the number of slots for which a payer is known to have signed two payments.
     #[must_use]
     pub fn contested(&self) -> usize {
         self.parts.certify.contested.len()
     }
 
-    /// Replicas of the shard against which there is evidence, each counted once for each kind of
-    /// it.
+    /// Returns the number of pairs of a replica and a kind of evidence that is stored against it.
     #[must_use]
     pub fn misbehaviour(&self) -> usize {
         self.misbehaviour.len()
     }
 
-    /// Credits from other shards that are known and not consumed yet, for one payee.
+    /// Returns the payments to `payee` that have arrived from other shards and that no cut has
+    /// credited yet.
     pub fn incoming<'a>(&'a self, payee: &'a Address) -> impl Iterator<Item = &'a Credit> + 'a {
         self.parts
             .links
@@ -192,19 +196,20 @@ impl<L: Ledger> Replica<L> {
         self.clocks.last().lamport
     }
 
-    /// The log at the newest cut: who puts operations in order, and since when.
+    /// Returns the log's end, sequencer and term as of the newest cut.
     #[must_use]
     pub fn log_head(&self) -> &LogHead {
         self.parts.order.log.cut()
     }
 
-    /// Entries that are final and held here, and have not run yet.
+    /// Returns the number of final log entries that this replica holds and has not run yet.
     #[must_use]
     pub fn backlog(&self) -> u64 {
         self.parts.order.log.ready().position.saturating_sub(self.ledger.ran())
     }
 
-    /// The payment that holds a slot here: applied, else certified, else locked.
+    /// Returns the payment that occupies a slot here. An applied payment takes precedence over a
+    /// certified one, and that over one which this replica has only voted for.
     #[must_use]
     pub fn holder(&self, slot: &Slot) -> Option<PaymentId> {
         let entry = self.parts.certify.slots.get(slot);
@@ -212,8 +217,8 @@ impl<L: Ledger> Replica<L> {
         live.or_else(|| self.parts.certify.index.unindexed_at(slot))
     }
 
-    /// Payments of the queue and of the live batches. One pass through both, however many are asked
-    /// for.
+    /// Looks up payments in the mempool and in the batches in memory. It makes one pass over both,
+    /// however many ids are given.
     #[must_use]
     pub fn find_payments(&self, ids: &BTreeSet<PaymentId>) -> BTreeMap<PaymentId, Found> {
         let mut found: BTreeMap<PaymentId, (Found, bool)> = BTreeMap::new();
@@ -221,7 +226,7 @@ impl<L: Ledger> Replica<L> {
             for (index, id) in state.ids.iter().enumerate().filter(|(_, id)| ids.contains(id)) {
                 let Some(index) = u16::try_from(index).ok() else { continue };
                 let is_final = state.finals.get(index);
-                // The batch in which it is final counts, else any.
+                // Prefer a batch in which the payment is final.
                 if found.get(id).is_none_or(|(_, known)| is_final && !known)
                     && let Some((payment, _, _)) = state.item(index)
                 {
@@ -231,7 +236,7 @@ impl<L: Ledger> Replica<L> {
         }
         let mut found: BTreeMap<PaymentId, Found> =
             found.into_iter().map(|(id, (found, _))| (id, found)).collect();
-        self.parts.certify.pool.for_each(|pending| {
+        self.parts.certify.mempool.for_each(|pending| {
             if !pending.in_batch && ids.contains(&pending.id) {
                 found.insert(pending.id, (pending.payment.clone(), None));
             }
@@ -239,8 +244,8 @@ impl<L: Ledger> Replica<L> {
         found
     }
 
-    /// The batch of a live payment, the one where it is certified if there is one: (header digest,
-    /// index).
+    /// Returns the header digest of a batch in memory that contains the payment, and the payment's
+    /// index there. It prefers a batch in which the payment is certified.
     #[must_use]
     pub fn payment_position(&self, id: &PaymentId, slot: &Slot) -> Option<Position> {
         let entry = self.parts.certify.slots.get(slot)?;
@@ -251,33 +256,35 @@ impl<L: Ledger> Replica<L> {
             .or_else(|| any().map(|(_, digest, index)| (*digest, *index)))
     }
 
-    /// How far a payment has come.
+    /// Returns the stage that a payment has reached, or `None` if it is unknown.
     #[must_use]
     pub fn stage(&self, reader: &dyn Reader, slot: &Slot, id: &PaymentId) -> Option<Stage> {
         self.parts.certify.stage_of(reader, &self.ledger, slot, id)
     }
 
-    /// The batch of a payment that is in a cut: (header digest, index, epoch of its cut).
+    /// Looks up a payment in the executed cuts. Returns its batch's header digest, its index in
+    /// that batch, and the epoch of its cut.
     #[must_use]
     pub fn joined(&self, reader: &dyn Reader, id: &PaymentId) -> Option<(Digest, u16, Epoch)> {
         self.parts.certify.index.joined(reader, id)
     }
 
-    /// The same for cuts that are not indexed yet. For all others the store knows.
+    /// Like `joined`, but searches only the cuts whose index rows are not written yet. For older
+    /// cuts, read the store.
     #[must_use]
     pub fn joined_unindexed(&self, id: &PaymentId) -> Option<(Digest, u16, Epoch)> {
         self.parts.certify.index.joined_unindexed(id)
     }
 
-    /// The epoch whose cut credited a payment from another shard, if that cut is not indexed yet.
-    /// For all others the store knows.
+    /// Returns the epoch whose cut credited a payment from another shard, if that cut's index rows
+    /// are not written yet. For older cuts, read the store.
     #[must_use]
     pub fn credited_unindexed(&self, id: &PaymentId) -> Option<Epoch> {
         self.parts.certify.index.credited_unindexed(id)
     }
 
-    /// The newest epoch of which every payment can be found in histories. Reaches the newest cut
-    /// some time after it.
+    /// Returns the newest epoch whose payments can all be found in account histories. It lags
+    /// slightly behind the newest cut.
     #[must_use]
     pub fn indexed(&self) -> Epoch {
         let open = self.parts.certify.index.first_unindexed();

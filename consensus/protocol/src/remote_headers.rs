@@ -1,5 +1,6 @@
-//! The certified headers of other shards (protocol.md 4.7). Those of this replica's triad arrive by
-//! gossip. All others arrive only when they change a channel between their shard and this one.
+//! The certified headers of other shards (protocol.md 4.7). The headers of the other shards in our
+//! triangle arrive by gossip. Any other shard's header arrives only if it changes a channel between
+//! that shard and ours.
 
 use crate::context::Cx;
 use crate::effect::Event;
@@ -10,22 +11,25 @@ use smt_types::ShardAddress;
 use smt_types::header::CertifiedHeader;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// All other shards.
+/// What this replica knows of all other shards from their headers.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RemoteHeaders {
     known: BTreeMap<ShardAddress, RemoteShard>,
-    /// Those of which two headers of one epoch are certified.
+    /// The shards that have certified two different headers for one epoch.
     forked: BTreeSet<ShardAddress>,
 }
 
 impl RemoteHeaders {
-    /// Stores a certified header of another shard. Returns whether it was new. Very old ones are
-    /// not stored, because anybody could fill the disk with history. The exception is the newest
-    /// one that lists the channels with this shard, which peers may request.
+    /// Stores a certified header of another shard. Returns whether it was new.
+    ///
+    /// Very old headers are not stored, because anybody could fill our disk by replaying them. The
+    /// exception is that shard's newest header that has changed a channel with our shard, because
+    /// peers may request it.
     pub(crate) fn take(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader) -> bool {
         let (shard, epoch) = (certified.header.shard, certified.header.epoch);
         if let Some(known) = stored::header(cx.reader, shard, epoch) {
-            // More of its replicas are faulty than its committee bears. Nothing here can mend that.
+            // That shard has more faulty replicas than its committee tolerates. We cannot repair
+            // that, only report it.
             if known.header != certified.header && self.forked.insert(shard) {
                 cx.event(Event::OtherForked(shard, epoch));
             }
@@ -54,18 +58,19 @@ impl RemoteHeaders {
         !is_old
     }
 
-    /// Whether this replica has seen two certified headers of one epoch of a shard since its start.
-    /// It then names no credits of that shard.
+    /// Returns whether this replica has seen a shard certify two headers for one epoch since it
+    /// started. If so, it no longer reports or proposes that shard's credits.
     pub(crate) fn is_forked(&self, shard: ShardAddress) -> bool {
         self.forked.contains(&shard)
     }
 
-    /// How many of this shard's credits `peer` has consumed, as far as its headers here say.
+    /// Returns how many of our credits `peer` has consumed, according to the headers that we have
+    /// of it.
     pub(crate) fn consumed_by(&self, peer: ShardAddress) -> u64 {
         self.known.get(&peer).map_or(0, |remote| remote.consumed)
     }
 
-    /// After a start.
+    /// Loads what the store knows of other shards, after a start.
     pub(crate) fn restore(&mut self, cx: &Cx<'_>) {
         self.known = stored::remote_shards(cx.reader);
     }

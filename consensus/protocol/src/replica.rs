@@ -1,7 +1,7 @@
-//! One replica of one shard: what drives it calls [`Replica::step`], and does what the [`Effects`]
-//! say.
+//! One replica of one shard. Its *driver*, the node or the simulator, calls [`Replica::step`] and
+//! carries out the [`Effects`].
 //!
-//! Which message goes to which handler:
+//! Each input goes to one handler:
 //!
 //! | message | handler | file |
 //! | --- | --- | --- |
@@ -11,7 +11,8 @@
 //! | `Certificate`, `Applied` | `Certify::on_certificate`, `on_applied` | `certify/settle.rs` |
 //! | `Contested` | `Certify::on_contested` | `certify/contest.rs` |
 //! | `Report` | `Parts::on_report` | `epoch/report.rs` |
-//! | `Proposal`, `CutVote`, `ViewChange` | `Parts::on_proposal`, `on_cut_vote`, `on_view_change` | `epoch/agree.rs` |
+//! | `Proposal`, `CutVote` | `Parts::on_proposal`, `on_cut_vote` | `epoch/agree.rs` |
+//! | `ViewChange` | `Parts::on_view_change` | `epoch/views.rs` |
 //! | `Decision` | `Parts::on_decision` | `epoch/execute.rs` |
 //! | `HeaderSignature`, `Header` | `Parts::on_header_signature`, `on_header` | `epoch/header.rs` |
 //! | `HandOver` | `Parts::on_hand_over` | `epoch/close.rs` |
@@ -24,7 +25,8 @@
 //! | `Records` | `Parts::on_records` | `right_to_vote.rs` |
 //! | `Time` | `Parts::on_time` | `time_exchange.rs` |
 //!
-//! A payment's messages may also let the cut go on: then [`Parts::poll_epoch`] follows.
+//! A message may bring a batch, credits or a log entry that the cut in progress is waiting for. Its
+//! handler is then followed by [`Parts::poll_epoch`].
 
 pub use crate::context::Voting;
 pub use crate::peer_clocks::ClockStatus;
@@ -54,7 +56,7 @@ use smt_types::message::{Message, NodeId};
 use smt_types::{Committee, PublicKey, ReplicaIndex, Signer, Succession};
 use std::collections::BTreeSet;
 
-/// One replica. Not shared: whoever drives it owns it.
+/// The state machine of one replica. Its driver owns it exclusively.
 pub struct Replica<L> {
     pub(crate) id: Identity,
     pub(crate) ledger: L,
@@ -67,13 +69,13 @@ pub struct Replica<L> {
 }
 
 impl<L: Ledger> Replica<L> {
-    /// A replica with the state its store holds (an empty store: genesis). `ledger` must have been
-    /// opened from the same store.
+    /// Creates a replica from the state in its store, or from genesis if the store is empty.
+    /// `ledger` must have been opened from the same store.
     ///
-    /// It has the seat of `config` while the committee has the key of `signer` there, and follows
-    /// the shard before and after.
+    /// The replica occupies the seat in `config` while the committee has the key of `signer` in
+    /// that seat. Before and after that, it is a follower.
     ///
-    /// `None` if the network has no such shard or the shard no such replica.
+    /// Returns `None` if the network has no such shard, or the shard no such seat.
     #[must_use]
     pub fn recover(
         config: Config,
@@ -124,15 +126,16 @@ impl<L: Ledger> Replica<L> {
             },
             id,
         };
-        // What follows from the store is durable already.
+        // Discard the effects of restoring, because whatever follows from the store is durable
+        // already.
         let mut effects = Effects::default();
         let (parts, mut cx) = replica.split(now, reader, &mut effects);
         parts.restore(&mut cx);
         Some(replica)
     }
 
-    /// The same replica once more, for whoever tries out how it would go on. Two that both signed
-    /// would be a fork.
+    /// Returns a copy of this replica, for exploring how it would continue. Never let both sign in
+    /// one network, because that would be equivocation.
     #[must_use]
     pub fn copy(&self, signer: Box<dyn Signer>) -> Self
     where
@@ -159,7 +162,7 @@ impl<L: Ledger> Replica<L> {
         }
     }
 
-    /// The parts, and what they work with in this step.
+    /// Splits the replica into its parts and the context that they share during this step.
     fn split<'a>(
         &'a mut self,
         now: u64,
@@ -184,27 +187,30 @@ impl<L: Ledger> Replica<L> {
         )
     }
 
-    /// One transition. Equal state and equal input give equal effects.
+    /// Handles one input, and then the timers that are due. The same state and input always give
+    /// the same effects.
     ///
-    /// `now`: the wall clock in microseconds since 1970. It may jump ahead. To set it back, start
-    /// the replica again.
+    /// `now` is the wall clock in microseconds since 1970. It may jump ahead, but setting it back
+    /// requires restarting the replica.
     pub fn step(&mut self, now: u64, input: Input, reader: &dyn Reader, effects: &mut Effects) {
         self.receive(now, input, reader, effects);
         let (parts, mut cx) = self.split(now, reader, effects);
-        // Handlers may arm timers for now; a bound keeps one step finite whatever they do.
+        // A handler may arm a timer that is due at once, so bound the loop to keep the step finite.
         for _ in 0..1024 {
             let Some(timer) = cx.timers.pop_due(now) else { return };
             on_timer(parts, &mut cx, timer);
             if timer == Timer::Forget {
-                // It has moved locks to the store, where only a later step can read them. No batch
-                // may be judged before that.
+                // End the step here. The handler has moved locks to the store, where only a later
+                // step can read them. Another timer in this step could vote on a batch without
+                // seeing those locks.
                 return;
             }
         }
     }
 
-    /// A [step](Replica::step) that leaves all timers to the next one, for a driver that has more
-    /// inputs at hand. Calls that it passes in this way share a batch or an entry.
+    /// Handles one input like [`step`](Replica::step), but leaves all timers to the next step.
+    /// Batches and log entries are made by timers. So a driver uses this while it has more inputs
+    /// ready, and their payments or operations then share one batch or entry.
     pub fn receive(&mut self, now: u64, input: Input, reader: &dyn Reader, effects: &mut Effects) {
         self.right.clock.step(now);
         if self.parts.epoch.is_closed(&self.id) {
@@ -229,20 +235,23 @@ impl<L: Ledger> Replica<L> {
         }
     }
 
-    /// Goes on in the next committee if the closing header is certified. At the beginning of a
-    /// step: it reads all that earlier ones have written.
+    /// Switches to the next committee if the old one's last header is certified. It must run at the
+    /// beginning of a step, because it reads what earlier steps have written.
     fn change_committee(&mut self, now: u64, reader: &dyn Reader, effects: &mut Effects) {
         let (parts, mut cx) = self.split(now, reader, effects);
         let Some(succession) = parts.hand_over(&mut cx) else { return };
         let (id, committee) = (&mut self.id, succession.newest().clone());
         let stored = stored::succession(reader, succession.at(smt_types::Epoch(0)));
-        // The hand-over that this step has made is not in the store yet.
+        // Use the stored list of committees or `succession`, whichever ends with the newer
+        // committee. The store may know later hand-overs, but it does not yet contain one that this
+        // step has made.
         let known = if stored.newest().since() > committee.since() { &stored } else { &succession };
         let (node, voting) = role(id.seat, &id.signer.key(), &committee, known, reader);
         match voting {
             Voting::No(reason) if node != id.node => self.step_back(reason, effects),
-            // Who has stopped voting does not begin again. All others ask for their records: they
-            // may have been here before with another store.
+            // A replica that has stopped voting does not resume. Any other member first asks its
+            // peers for its records again, because it may have served in this committee before with
+            // another store.
             _ if node == id.node && matches!(self.right.voting, Voting::No(_)) => {}
             voting => self.right.voting = voting,
         }
@@ -258,23 +267,23 @@ impl<L: Ledger> Replica<L> {
         self.timers.next_at()
     }
 
-    /// Says whether the state of this replica is about to be replaced by that of a later cut. Until
-    /// it is, the replica signs nothing and asks for no cuts; what it is sent is kept for the time
-    /// after.
+    /// Tells the replica whether its state is about to be replaced by that of a later cut. While it
+    /// is, the replica signs nothing and requests no cuts, but keeps the messages that it receives
+    /// for afterwards.
     pub fn expect_state(&mut self, is_expected: bool) {
         self.right.is_replaced = is_expected;
     }
 
-    /// Stops voting for as long as this process runs: another running node has this replica's key.
-    /// Nothing is written. If the store is whole, the replica may vote again once it is alone; if
-    /// not, the records of its peers say so.
+    /// Stops voting for as long as this process runs, because another running node has this
+    /// replica's key. Nothing is written, so the replica may vote again after a restart. If the
+    /// other node has signed anything meanwhile, the peers' records will reveal that.
     pub fn step_back(&mut self, reason: String, effects: &mut Effects) {
         if self.right.step_back(&reason) {
             effects.out.push(Effect::Event(Event::NotVoting(reason)));
         }
     }
 
-    /// The driver's gate has found evidence against a gateway.
+    /// Records evidence against a gateway that the driver has found while verifying a message.
     pub fn report_evidence(
         &mut self,
         evidence: Evidence,
@@ -286,8 +295,8 @@ impl<L: Ledger> Replica<L> {
     }
 }
 
-/// What the holder of `key` is in `committee`, and whether it may ask for its right to vote.
-/// `known`: all committees known, later ones too.
+/// Returns the id under which the holder of `key` acts in `committee`, and its initial right to
+/// vote. `known` has all known committees, including later ones.
 fn role(
     seat: NodeId,
     key: &PublicKey,
@@ -316,8 +325,9 @@ fn role(
     (NodeId::follower(seat.shard), Voting::No(reason))
 }
 
-/// Whether `key` got its seat before this store first ran with it. Asking peers cannot clear such a
-/// store, because theirs may be new as well.
+/// Returns whether `key` got its seat before this store first ran with that key. If so, the key may
+/// have signed records while running on another store, and this store lacks them. Asking the peers
+/// cannot rule that out, because their stores may be new as well.
 fn is_newer_than_seat(
     seat: ReplicaIndex,
     key: &PublicKey,
@@ -334,8 +344,9 @@ fn is_newer_than_seat(
     stored::held_since(reader, key).is_some_and(|held_us| held_us > seated_us)
 }
 
-/// Why a message is not for this replica as it stands, whatever it says.
-fn out_of_place(parts: &Parts, cx: &Cx<'_>, message: &Message) -> Option<Ignored> {
+/// Returns why a message must be ignored regardless of its content: it is of another committee, or
+/// it relies on the seat that is being replaced.
+fn why_irrelevant(parts: &Parts, cx: &Cx<'_>, message: &Message) -> Option<Ignored> {
     let is_signed_log =
         matches!(message, Message::Entry(..) | Message::LogVote(_) | Message::LogCertificate(_));
     if !message.is_of(&cx.id.committee) || (is_signed_log && parts.epoch.is_closed(cx.id)) {
@@ -345,25 +356,28 @@ fn out_of_place(parts: &Parts, cx: &Cx<'_>, message: &Message) -> Option<Ignored
     }
 }
 
+/// Passes a peer's message to its handler, and then advances the cut if it may have been waiting
+/// for that message.
 fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: VerifiedMessage) {
     let (message, payments) = message.into_parts();
     if from.shard == cx.me().shard {
         parts.fetcher.heard(from.replica);
     }
-    if let Some(reason) = out_of_place(parts, cx, &message) {
+    if let Some(reason) = why_irrelevant(parts, cx, &message) {
         return match message {
             Message::Applied(applied) => parts.certify.on_closed_applied(cx, *applied),
             _ => cx.ignore(reason),
         };
     }
     let Parts { certify, epoch, links, order, fetcher } = parts;
-    let may_go_on = match message {
+    let may_advance_cut = match message {
         Message::Batch(batch, vote) => {
             let need = epoch.need_for(
                 cx.id,
                 (batch.header.gateway, batch.header.number, batch.header.digest()),
             );
-            certify.on_batch(cx, fetcher, from, (*batch, payments), vote.map(|vote| *vote), need)
+            let vote = vote.map(|vote| *vote);
+            certify.on_batch(cx, fetcher, from, (*batch, payments), vote, need).may_advance_cut()
         }
         Message::Vote(vote, advice) => certify.on_vote(cx, *vote, advice.into_inner()),
         Message::Certificate(certificate) => {
@@ -392,7 +406,7 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
         Message::Operations(operations) => {
             return order.on_operations(cx, from, operations.into_inner());
         }
-        // The cut may wait for an entry.
+        // The cut in progress may be waiting for this entry.
         Message::Entry(entry, vote) => {
             let wanted = parts.epoch.wanted_entries(cx);
             order.on_entry(cx, from, *entry, vote.map(|vote| *vote), wanted);
@@ -404,7 +418,7 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
             parts.epoch.waits_for_log()
         }
     };
-    if may_go_on {
+    if may_advance_cut {
         parts.poll_epoch(cx);
     }
 }
@@ -432,9 +446,9 @@ fn on_timer(parts: &mut Parts, cx: &mut Cx<'_>, timer: Timer) {
         Timer::Execute => parts.execute(cx),
         Timer::Forget => parts.forget(cx),
         Timer::Order => order.on_flush_timer(cx),
-        Timer::Tasks | Timer::Entry => order.go_on(cx),
-        Timer::Look => {
-            order.on_look_timer(cx);
+        Timer::Tasks | Timer::Entry => order.advance(cx),
+        Timer::WaitingCheck => {
+            order.on_waiting_check_timer(cx);
             parts.report_early(cx);
         }
         Timer::Ask => parts.on_ask_timer(cx),

@@ -1,6 +1,8 @@
-//! The right to vote (protocol.md 5.3). After a start a replica asks its peers which of its own
-//! records they hold. If its store lacks one, the store was lost or restored from a copy, or the
-//! key runs twice, and the replica never votes again.
+//! The right to vote (protocol.md 5.3).
+//!
+//! After a start, a replica asks its peers which of its own signed records they hold. If its store
+//! lacks one, then the store was lost or restored from a backup, or another node runs with the same
+//! key. The replica could then sign a conflicting record, so it never votes again.
 
 use crate::certify::settle::check_own_applied;
 use crate::context::{Cx, Timer, Voting};
@@ -14,8 +16,9 @@ use smt_types::vote::Vote;
 use smt_types::{Batch, Bounded, Digest, ReplicaIndex};
 use std::collections::BTreeMap;
 
-/// There is a new connection to a peer. Whoever uses this replica's address may also sign with its
-/// key, so the peer is asked what it holds.
+/// Handles a new connection to a peer by requesting its time and the records that it holds of ours.
+/// The peer may meanwhile have been connected to another node that uses our address and signs with
+/// our key.
 pub(crate) fn on_met(cx: &mut Cx<'_>, peer: NodeId) {
     if peer.shard == cx.me().shard && peer != cx.me() && !matches!(cx.right.voting, Voting::No(_)) {
         cx.send(peer, Message::Ask(Ask::Time(cx.now)));
@@ -24,7 +27,8 @@ pub(crate) fn on_met(cx: &mut Cx<'_>, peer: NodeId) {
 }
 
 impl Parts {
-    /// The newest records signed by this replica that a peer holds.
+    /// Checks a peer's answer, the newest records of ours that it holds, against our store. Once
+    /// enough peers have answered and nothing is missing, this replica starts to vote.
     pub(crate) fn on_records(&mut self, cx: &mut Cx<'_>, from: NodeId, records: Records) {
         for vote in records.votes.iter() {
             self.certify.check_own_vote(cx, vote);
@@ -41,8 +45,9 @@ impl Parts {
         }
         for vote in records.cut_votes.iter() {
             let mine = stored::cut_vote(cx.reader, vote.epoch, vote.view, vote.phase);
-            // A store that keeps its last epochs alone has newer votes. One that was lost, or
-            // copied before, has not.
+            // Our store may lack the vote for a harmless reason: the vote is old and has been
+            // pruned. In that case the store has newer votes of ours. A store that was lost, or
+            // restored from an older backup, has no newer votes.
             let is_old = || {
                 stored::was_deleted(cx.reader, vote.epoch)
                     || stored::seen(cx.reader, cx.me().replica)
@@ -81,7 +86,7 @@ impl Parts {
         }
     }
 
-    /// Does what was left undone while this replica could not sign.
+    /// Catches up on everything that this replica could not sign before, now that it may vote.
     pub(crate) fn begin_voting(&mut self, cx: &mut Cx<'_>) {
         let me = cx.me().replica;
         let open: Vec<Digest> = self.certify.batches.keys().copied().collect();
@@ -100,17 +105,17 @@ impl Parts {
         self.certify.settle(cx);
         self.epoch.sign_open_headers(cx);
         self.epoch.repeat(cx);
-        // Reads may wait for a confirmation that could not be signed.
+        // Clients may be waiting for a confirmed read whose operation could not be signed.
         self.order.flush_soon(cx);
-        self.order.go_on(cx);
-        self.certify.hasten(cx);
+        self.order.advance(cx);
+        self.certify.flush_if_delayed(cx);
         if self.epoch.announced.is_some() {
             self.report_early(cx);
         }
         self.poll_epoch(cx);
     }
 
-    /// The newest records signed by `asker` that are known here.
+    /// Returns the newest records that `asker` has signed and this replica knows.
     pub(crate) fn records_of(&self, cx: &Cx<'_>, asker: ReplicaIndex) -> Records {
         let reader = cx.reader;
         let mut votes: BTreeMap<ReplicaIndex, Vote> = BTreeMap::new();
@@ -130,8 +135,9 @@ impl Parts {
         let live = [Phase::Prepare, Phase::Commit].into_iter().filter_map(vote);
         let mut cut_votes: Vec<_> = live.collect();
         if cut_votes.is_empty() {
-            // Just after a cut, or if the asker was away for long, memory holds nothing of it. Its
-            // newest vote in a decided cut is stored.
+            // We have no cut vote of the asker in memory. That happens just after a cut, or if the
+            // asker has been offline for long. Use its newest vote in a decided cut instead, which
+            // is in the store.
             cut_votes.extend(
                 stored::seen(reader, asker)
                     .filter(|vote| vote.committee == cx.id.committee.digest()),

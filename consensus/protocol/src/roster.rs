@@ -1,4 +1,5 @@
-//! The committees of all shards, as far as hand-overs have shown them (protocol.md 10.3).
+//! The known committees of all shards (protocol.md 10.3). They start from genesis, and each later
+//! one is proven by a *hand-over*: its keys, with the certified last header of its predecessor.
 
 use crate::config::Network;
 use crate::ports::Reader;
@@ -13,14 +14,16 @@ use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
 type Shards = BTreeMap<ShardAddress, Arc<Succession>>;
 
-/// Whose keys count. Clones share what they learn, and nothing is ever taken back.
+/// The committees whose signatures count. Clones share their state, and a committee is never
+/// removed once it is known.
 ///
-/// It belongs to the driver and its gate. A replica's core reads its own committee from its store.
+/// The driver uses the roster to verify messages. A replica's core instead reads its own committee
+/// from its store.
 #[derive(Clone, Debug)]
 pub struct Roster(Arc<RwLock<Shards>>);
 
 impl Roster {
-    /// The committees of genesis.
+    /// Creates a roster with the committees of genesis.
     #[must_use]
     pub fn new(network: &Network) -> Roster {
         let genesis = |committee: &Arc<Committee>| {
@@ -29,18 +32,19 @@ impl Roster {
         Roster(Arc::new(RwLock::new(network.committees.iter().map(genesis).collect())))
     }
 
-    /// One that knows the same, and learns by itself.
+    /// Returns an independent copy, which does not share later changes as a clone does.
     #[must_use]
     pub fn copy(&self) -> Roster {
         Roster(Arc::new(RwLock::new(self.read().clone())))
     }
 
-    /// Each change is complete before the lock is released.
+    /// Takes the read lock. Poisoning is ignored, because each change is complete before the lock
+    /// is released.
     fn read(&self) -> RwLockReadGuard<'_, Shards> {
         self.0.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Replaces what is known of a shard, unless that is more already.
+    /// Replaces the known committees of a shard with `later`, if that ends with a newer committee.
     fn learn(&self, later: Succession) {
         let mut shards = self.0.write().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = shards.get_mut(&later.newest().shard())
@@ -50,7 +54,7 @@ impl Roster {
         }
     }
 
-    /// Learns the hand-overs in a store.
+    /// Adds the hand-overs that a store holds.
     pub fn restore(&self, reader: &dyn Reader) {
         let genesis: Vec<Arc<Committee>> =
             self.read().values().map(|known| known.at(Epoch(0)).clone()).collect();
@@ -69,12 +73,12 @@ impl Roster {
         self.read().get(&shard).map(|known| known.newest().clone())
     }
 
-    /// The committee that signs `header`, and whether that committee has closed with a later header
-    /// or another one.
+    /// Returns the committee that signs `header`, and whether the header is obsolete because that
+    /// committee has closed with a different one.
     ///
     /// # Errors
-    /// [`Refused::Closed`] if it names a committee whose time this epoch is not,
-    /// [`Refused::Unknown`] if it names none that is known.
+    /// [`Refused::Closed`] if the header names a committee that did not serve in its epoch, and
+    /// [`Refused::Unknown`] if it names no known committee.
     pub fn signer_of(&self, header: &SnapshotHeader) -> Result<(Arc<Committee>, bool), Refused> {
         let known = self.of(header.shard).ok_or(Refused::Foreign("header"))?;
         let committee = known.at(header.epoch);
@@ -88,11 +92,11 @@ impl Roster {
         }
     }
 
-    /// Checks a hand-over and learns it. Returns it as it is known here: of a known one, the
-    /// signatures are not checked again.
+    /// Verifies a hand-over, adds it to the roster and returns it. If it is known already, this
+    /// returns the known copy without verifying the signatures again.
     ///
     /// # Errors
-    /// [`Refused`]; [`Refused::Unknown`] if earlier ones are missing.
+    /// [`Refused`] if it is invalid, and [`Refused::Unknown`] if earlier hand-overs are missing.
     pub fn take(&self, hand_over: &HandOver, checker: &dyn Checker) -> Result<HandOver, Refused> {
         let header = &hand_over.header;
         let known = self.of(header.shard).ok_or(Refused::Foreign("hand-over"))?;
@@ -105,7 +109,7 @@ impl Roster {
             };
         }
         if known.newest().element() != header.committee {
-            // Another thread has learnt the one before just now.
+            // Another thread has only just added the previous hand-over.
             return Err(Refused::Unknown("hand-over"));
         }
         let mut later = Succession::clone(&known);

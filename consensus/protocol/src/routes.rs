@@ -1,24 +1,25 @@
-//! Which way a credit takes from its payer's shard to its payee's.
+//! The route that a credit takes from its payer's shard to its payee's.
 //!
-//! A *district* is a triangle of 27 shards, or the whole of a smaller network. Two shards are
+//! A shard's address is a *word* of ternary digits (*trits*), one per level of the hierarchy. A
+//! *district* is a triangle of 27 shards, or the whole of a smaller network. Two shards are
 //! *adjacent* if they are in one district, or if their words differ in one trit.
 //!
 //! Only adjacent shards exchange credits. A credit's *route* corrects the trits above the district
-//! one by one, the highest first, and then goes straight to the payee's shard. From `0.0.0.0.0` to
-//! `2.1.1.1.1`, that is by way of `2.0.0.0.0` and `2.1.0.0.0`. The route depends only on the shards
-//! of payer and payee, so the credits between two accounts keep their order.
+//! one by one, the highest first, and then goes straight to the payee's shard. For example, it
+//! leads from `0.0.0.0.0` to `2.1.1.1.1` by way of `2.0.0.0.0` and `2.1.0.0.0`. The route depends
+//! only on the shards of payer and payee, so the credits between two accounts keep their order.
 
 use smt_types::ShardAddress;
 use smt_types::credit::Credit;
 
-/// Levels of a district.
+/// The number of levels of the hierarchy that a district spans.
 pub const DISTRICT_LEVELS: u8 = 3;
 
 /// The routes of a network's credits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Routes {
-    /// The levels of a triangle within which credits go straight. Only tests choose fewer than
-    /// [`DISTRICT_LEVELS`], to get long routes in a small network.
+    /// The number of levels of a district, within which credits go directly. Only tests choose
+    /// fewer than [`DISTRICT_LEVELS`], to get long routes in a small network.
     pub district_levels: u8,
 }
 
@@ -75,10 +76,12 @@ impl Routes {
             && self.next(source, home) == destination
     }
 
-    /// The part of `total` credits that falls to the channel from `source` to `destination`, at
-    /// least one. All channels of the destination divide the total in proportion to their traffic
-    /// with random payees: one that enters its district carries as much as a third of the
-    /// district's inner channels together.
+    /// Returns how many of a cut's `total` credits may come from the channel from `source` to
+    /// `destination`. The result is at least one.
+    ///
+    /// The total is divided among the destination's channels in proportion to the traffic that each
+    /// would carry if payees were random. A channel from inside the district has the weight 1. A
+    /// channel from outside has the weight of a third of the district's shards.
     #[must_use]
     pub fn share(self, source: ShardAddress, destination: ShardAddress, total: u64) -> u64 {
         let district = self.district(destination);
@@ -100,7 +103,8 @@ impl Routes {
     }
 }
 
-/// The shard whose word has the first `length` trits of `head`, and the others of `tail`.
+/// Returns the shard whose word consists of the first `length` trits of `head` and the remaining
+/// trits of `tail`.
 fn spliced(head: ShardAddress, length: u8, tail: ShardAddress) -> ShardAddress {
     let size = ShardAddress::count(tail.level().saturating_sub(length));
     let offset = |shard: ShardAddress| shard.index().checked_rem(size).unwrap_or(0);

@@ -1,4 +1,14 @@
-//! Keys and values of stored records, and reading them back.
+//! The keys of stored records, and typed functions that read them and build their writes.
+//! `ports::Column` documents the layout of each column.
+//!
+//! This file uses these terms:
+//!
+//! - *Our* records are those that this replica has signed.
+//! - A batch is *forgotten* when it is evicted from memory. That writes a *note*, by which pruning
+//!   later finds the batch.
+//! - A gateway's *watermark* is the highest of its batch numbers that has been pruned.
+//! - A *fetched state* is a state that this replica has adopted from peers. It leaves a *gap*: the
+//!   epochs that this store has skipped.
 
 use crate::planted::{Bug, planted};
 use crate::ports::{Column, Reader, Write};
@@ -19,13 +29,13 @@ use smt_types::{
 };
 use std::sync::Arc;
 
-/// Key of an epoch: big endian, so that key order is epoch order.
+/// Returns the key of an epoch. It is big endian, so that keys sort by epoch.
 #[must_use]
 pub fn epoch_key(epoch: Epoch) -> Vec<u8> {
     epoch.0.to_be_bytes().to_vec()
 }
 
-/// Key of a batch forgotten with the cut of `epoch`.
+/// Returns the key of the note for a batch that was forgotten when `epoch` was the newest cut.
 #[must_use]
 pub(crate) fn forgotten_key(epoch: Epoch, header: &Digest) -> Vec<u8> {
     let mut key = epoch_key(epoch);
@@ -33,7 +43,7 @@ pub(crate) fn forgotten_key(epoch: Epoch, header: &Digest) -> Vec<u8> {
     key
 }
 
-/// The writes by which a batch stops being live with the cut of `epoch`.
+/// Returns the writes that mark a batch as forgotten while `epoch` is the newest cut.
 pub(crate) fn forget(
     header: &Digest,
     number: (ReplicaIndex, BatchNumber),
@@ -65,19 +75,20 @@ pub fn phase_key(epoch: Epoch, view: View, phase: Phase) -> Vec<u8> {
     key
 }
 
-/// Key of a gateway's watermark in the committee that begins with epoch `since`. The keys of its
-/// numbers begin with it.
+/// Returns the key of a gateway's watermark in the committee that begins with epoch `since`. It is
+/// also the prefix of the keys of the gateway's batch numbers.
 pub(crate) fn watermark_key(since: Epoch, gateway: ReplicaIndex) -> Vec<u8> {
     [epoch_key(since), vec![gateway.0]].concat()
 }
 
-/// Key of (gateway, number) in that committee.
+/// Returns the key of a gateway's batch number in the committee that begins with epoch `since`.
 #[must_use]
 pub fn number_key(since: Epoch, gateway: ReplicaIndex, number: BatchNumber) -> Vec<u8> {
     [watermark_key(since, gateway), number.0.to_be_bytes().to_vec()].concat()
 }
 
-/// Key in [`Column::Forgotten`] of the epoch in which a batch was forgotten last: behind all notes.
+/// Returns the key in [`Column::Forgotten`] that holds the epoch in which a batch was last
+/// forgotten. It sorts after all notes.
 pub(crate) fn last_forgotten_key(header: &Digest) -> Vec<u8> {
     forgotten_key(Epoch(u64::MAX), header)
 }
@@ -90,7 +101,7 @@ pub fn applied_key(header: &Digest, replica: ReplicaIndex) -> Vec<u8> {
     key
 }
 
-/// Key of a slot. Those of one payer begin with its address, and ascend by seq.
+/// Returns the key of a slot. The keys of one payer begin with its address and sort by seq.
 pub(crate) fn slot_key(slot: &Slot) -> Vec<u8> {
     [&slot.payer.0[..], &slot.seq.0.to_be_bytes()].concat()
 }
@@ -103,7 +114,7 @@ pub fn shard_key(shard: ShardAddress) -> Vec<u8> {
     key
 }
 
-/// The shard of such a key.
+/// Returns the shard that a key begins with.
 #[must_use]
 pub fn key_shard(key: &[u8]) -> Option<ShardAddress> {
     let (level, index) = key.split_first()?;
@@ -147,27 +158,32 @@ pub fn number_of(key: &[u8]) -> Option<u64> {
     key.last_chunk::<8>().map(|bytes| u64::from_be_bytes(*bytes))
 }
 
-/// What a row of an account's history points to: the payment itself is kept once.
+/// The value of a row in an account's history. It usually only points to the payment, so that the
+/// payment is stored once.
 #[derive(Clone, Debug, PartialEq, Eq, borsh::BorshSerialize, borsh::BorshDeserialize)]
 pub enum HistoryRow {
-    /// A payment of this shard: batch header digest and index. Tag 0.
+    /// A payment of this shard, by its batch's header digest and its index there. The tag on disk
+    /// is 0.
     Payment(Digest, u16),
-    /// A credit from another shard: source and number. Tag 1.
+    /// A credit from another shard, by its source and number. The tag on disk is 1.
     Credit(ShardAddress, u64),
-    /// A payment of an object of this shard. No batch has it, so the row does. Tag 2.
+    /// A payment made by an object of this shard. No batch contains it, so the row does. The tag on
+    /// disk is 2.
     Paid(Credit),
-    /// The fee account, and the sum of the fees of a cut. Tag 3.
+    /// The fee account, and the sum of a cut's fees. The tag on disk is 3.
     Fees(Address, smt_types::Amount),
 }
 
-/// Key of a payment an account made: address ‖ epoch ‖ 0 ‖ seq, numbers big endian, so that key
-/// order is time order. For an object, the number within the cut takes the place of the seq.
+/// Returns the history key of a payment that an account has made: address ‖ epoch ‖ 0 ‖ seq.
+/// Numbers are big endian, so that keys sort by time. For an object, the payment's number within
+/// the cut replaces the seq.
 #[must_use]
 pub fn paid_key(payer: &Address, epoch: Epoch, seq: Seq) -> Vec<u8> {
     history_key(payer, epoch, 0, seq.0)
 }
 
-/// Key of a payment an account got: address ‖ epoch ‖ 1 ‖ number within the cut.
+/// Returns the history key of a payment that an account has received: address ‖ epoch ‖ 1 ‖ number
+/// within the cut.
 #[must_use]
 pub fn received_key(payee: &Address, epoch: Epoch, number: u64) -> Vec<u8> {
     history_key(payee, epoch, 1, number)
@@ -182,7 +198,7 @@ fn history_key(address: &Address, epoch: Epoch, side: u8, number: u64) -> Vec<u8
     key
 }
 
-/// What a history key says: epoch, whether the account paid, and seq or number.
+/// Decodes a history key into its epoch, whether the account is the payer, and the seq or number.
 #[must_use]
 pub fn read_history_key(key: &[u8]) -> Option<(Epoch, bool, u64)> {
     let (_, rest) = key.split_at_checked(32)?;
@@ -193,7 +209,7 @@ pub fn read_history_key(key: &[u8]) -> Option<(Epoch, bool, u64)> {
         .then(|| (Epoch(u64::from_be_bytes(*epoch)), *side == 0, u64::from_be_bytes(number)))
 }
 
-/// A write of a canonical value.
+/// Returns a write of the canonical bytes of `value`.
 #[must_use]
 pub fn put<T: borsh::BorshSerialize>(column: Column, key: Vec<u8>, value: &T) -> Write {
     Write { column, key, value: Some(smt_types::codec::to_bytes(value)) }
@@ -205,7 +221,7 @@ pub fn delete(column: Column, key: Vec<u8>) -> Write {
     Write { column, key, value: None }
 }
 
-/// A batch as it is stored: with the vote this replica gave it.
+/// A batch as it is stored, together with this replica's vote on it, if any.
 pub type StoredBatch = (Batch, Option<Vote>);
 
 fn get<T: Canonical>(reader: &dyn Reader, column: Column, key: &[u8]) -> Option<T> {
@@ -223,7 +239,8 @@ fn scan<T: Canonical>(
     rows.iter().filter_map(|(_, value)| T::from_bytes(value, MAX_MESSAGE_BYTES).ok()).collect()
 }
 
-/// Rows that [`rows`] reads at once: some are megabytes long.
+/// The number of rows that [`rows`] reads at once. It is limited because some rows are megabytes
+/// long.
 const PAGE_ROWS: usize = 256;
 
 /// All rows whose keys start with `prefix`, at or after `from`, in key order, read a page at a
@@ -237,7 +254,7 @@ pub fn rows<'a>(
     let mut next = Some(from.to_vec());
     let pages = std::iter::from_fn(move || {
         let page = reader.range(column, prefix, &next.take()?, PAGE_ROWS);
-        // The first key after the last one; none where the page is short.
+        // The next page starts just after this page's last key. A short page is the last one.
         next = page
             .last()
             .filter(|_| page.len() >= PAGE_ROWS)
@@ -259,12 +276,14 @@ pub fn batch(reader: &dyn Reader, header: &Digest) -> Option<StoredBatch> {
     get(reader, Column::Batch, &header.0)
 }
 
-/// The payment of a sleeping lock.
+/// Returns the payment that this replica has voted for at `slot`, if that lock has moved to the
+/// store.
 pub(crate) fn lock(reader: &dyn Reader, slot: &Slot) -> Option<SignedPayment> {
     get(reader, Column::Lock, &slot_key(slot))
 }
 
-/// The first slot from `from` on that has a sleeping lock, of this payer or a later one.
+/// Returns the first slot at or after `from` that has a lock in the store. It may belong to a later
+/// payer.
 pub(crate) fn next_lock(reader: &dyn Reader, from: &Slot) -> Option<Slot> {
     let (key, _) = reader.range(Column::Lock, &[], &slot_key(from), 1).pop()?;
     Some(Slot { payer: Address(*key.first_chunk()?), seq: Seq(number_of(&key)?) })
@@ -287,15 +306,15 @@ pub fn number(
     get(reader, Column::Number, &number_key(since, gateway, number))
 }
 
-/// The highest number of a gateway whose row has been deleted. Up to it, a number without a row may
-/// have been voted on.
+/// Returns the highest batch number of a gateway whose row has been pruned. Any number up to it may
+/// have been voted on, even if it has no row.
 #[must_use]
 pub fn watermark(reader: &dyn Reader, since: Epoch, gateway: ReplicaIndex) -> Option<BatchNumber> {
     get(reader, Column::Number, &watermark_key(since, gateway))
 }
 
-/// The highest batch number known of a gateway. Its row is never deleted. Cost: two look-ups for
-/// each doubling of the numbers that are kept.
+/// Returns the highest known batch number of a gateway, whose row is never pruned. This costs two
+/// look-ups for each doubling of the count of stored numbers.
 #[must_use]
 pub fn newest_number(
     reader: &dyn Reader,
@@ -314,7 +333,7 @@ pub fn newest_number(
     };
     let (mut newest, mut step) =
         (first_from(watermark(reader, since, gateway).unwrap_or_default().0)?, 1u64);
-    // Steps double until one finds nothing, and are halved from then on.
+    // Search exponentially: double the step until it overshoots, and halve it from then on.
     let mut is_bounded = false;
     while step > 0 {
         let later = newest.checked_add(step).and_then(first_from);
@@ -324,22 +343,23 @@ pub fn newest_number(
     Some(BatchNumber(newest))
 }
 
-/// Why a key of this store does not vote any more.
+/// Returns why a key of this store has stopped voting for good, if one has.
 #[must_use]
 pub fn retired(reader: &dyn Reader) -> Option<String> {
     scan(reader, Column::Retired, &[], &[], 1).pop()
 }
 
-/// The same for the key with this row.
+/// Returns why the signing key with this `row` has stopped voting for good, if it has.
 pub(crate) fn retired_at(reader: &dyn Reader, row: &[u8]) -> Option<String> {
     get(reader, Column::Retired, row)
 }
 
-/// Before a replica's key, in [`Column::Kept`].
+/// The prefix of the rows in [`Column::Kept`] that record when the store first ran with a key.
 const HELD: &[u8] = b"held";
 
-/// The wall time at which this store first ran with `key`, microseconds; 0 after a first start. A
-/// node writes it before it uses the key.
+/// Returns the wall time at which this store first ran with `key`, in microseconds. It is 0 if the
+/// operator has declared that the key never ran before. A node writes this time before it uses the
+/// key.
 #[must_use]
 pub fn held_since(reader: &dyn Reader, key: &PublicKey) -> Option<u64> {
     get(reader, Column::Kept, &[HELD, key.as_bytes().as_slice()].concat())
@@ -351,7 +371,7 @@ pub fn put_held_since(key: &PublicKey, time_us: u64) -> Write {
     put(Column::Kept, [HELD, key.as_bytes().as_slice()].concat(), &time_us)
 }
 
-/// Hand-overs in one answer.
+/// The most hand-overs in one answer.
 const HAND_OVERS_MAX: usize = 64;
 
 /// The row of a hand-over that has been verified.
@@ -375,7 +395,8 @@ pub fn hand_overs(reader: &dyn Reader, shard: ShardAddress) -> Vec<HandOver> {
     scan(reader, Column::HandOver, &shard_key(shard), &shard_key(shard), MAX_HAND_OVERS)
 }
 
-/// The committees that have followed that of genesis. Cost: a Poseidon hash over the keys of each.
+/// Returns a shard's committees from `genesis` on. This costs a Poseidon hash over the keys of
+/// each.
 #[must_use]
 pub fn succession(reader: &dyn Reader, genesis: &Arc<Committee>) -> Succession {
     Succession::restore(genesis.clone(), hand_overs(reader, genesis.shard()))
@@ -396,14 +417,15 @@ pub fn hand_overs_for(reader: &dyn Reader, known: &[(ShardAddress, Epoch)]) -> V
     decoded.take(HAND_OVERS_MAX).map(|hand_over| Message::HandOver(Box::new(hand_over))).collect()
 }
 
-/// All votes known for a batch. Where voters sent different votes to different replicas, also
-/// certificates that prove more.
+/// Returns a certificate with all known votes for a batch. If voters have sent different votes to
+/// different replicas, further certificates follow that certify more payments.
 #[must_use]
 pub fn certificates(reader: &dyn Reader, header: &Digest) -> Vec<Certificate> {
     scan(reader, Column::Certificate, &header.0, &header.0, usize::from(MAX_BATCH_PAYMENTS))
 }
 
-/// Key of certificate number `index` among those that prove more than the votes known.
+/// Returns the key of a batch's extra certificate number `index`. An extra certificate certifies
+/// more payments than the known votes do.
 #[must_use]
 pub fn proof_key(header: &Digest, index: usize) -> Vec<u8> {
     [&header.0[..], &u16::try_from(index).unwrap_or(u16::MAX).to_be_bytes()].concat()
@@ -421,31 +443,31 @@ pub fn applied_by(reader: &dyn Reader, header: &Digest, replica: ReplicaIndex) -
     get(reader, Column::Applied, &applied_key(header, replica))
 }
 
-/// The own report of (epoch, view).
+/// Returns our report for an epoch and view.
 #[must_use]
 pub fn report(reader: &dyn Reader, epoch: Epoch, view: View) -> Option<Report> {
     get(reader, Column::Report, &view_key(epoch, view))
 }
 
-/// All own reports of an epoch, by view.
+/// Returns all our reports for an epoch, in order of view.
 #[must_use]
 pub fn reports(reader: &dyn Reader, epoch: Epoch) -> Vec<Report> {
     scan(reader, Column::Report, &epoch_key(epoch), &epoch_key(epoch), 1024)
 }
 
-/// The own cut vote of (epoch, view, phase).
+/// Returns our cut vote for an epoch, view and phase.
 #[must_use]
 pub fn cut_vote(reader: &dyn Reader, epoch: Epoch, view: View, phase: Phase) -> Option<CutVote> {
     get(reader, Column::CutVote, &phase_key(epoch, view, phase))
 }
 
-/// All own cut votes of an epoch.
+/// Returns all our cut votes for an epoch.
 #[must_use]
 pub fn cut_votes(reader: &dyn Reader, epoch: Epoch) -> Vec<CutVote> {
     scan(reader, Column::CutVote, &epoch_key(epoch), &epoch_key(epoch), 1024)
 }
 
-/// All own view changes of an epoch, by view.
+/// Returns all our view changes for an epoch, in order of view.
 #[must_use]
 pub fn view_changes(reader: &dyn Reader, epoch: Epoch) -> Vec<ViewChange> {
     scan(reader, Column::ViewChange, &epoch_key(epoch), &epoch_key(epoch), 1024)
@@ -457,13 +479,14 @@ pub fn prepared(reader: &dyn Reader, epoch: Epoch) -> Option<(CutValue, PhaseCer
     get(reader, Column::Prepared, &epoch_key(epoch))
 }
 
-/// The newest own proposal.
+/// Returns our newest proposal.
 #[must_use]
 pub fn proposal(reader: &dyn Reader) -> Option<Proposal> {
     get(reader, Column::Proposal, &[])
 }
 
-/// A decided cut. `None` for those whose batches may be deleted.
+/// Returns the decision of a cut. It is `None` for a pruned epoch even if the row still exists,
+/// because the cut's batches may be gone.
 #[must_use]
 pub fn decision(reader: &dyn Reader, epoch: Epoch) -> Option<Decision> {
     if epoch < pruned(reader) { None } else { get(reader, Column::Cut, &epoch_key(epoch)) }
@@ -480,11 +503,12 @@ pub fn entries_from(
     rows.filter_map(|(_, value)| Entry::from_bytes(&value, MAX_MESSAGE_BYTES).ok())
 }
 
-/// Most entries in an answer: each has signatures to verify, however short it is.
+/// The most log entries in one answer. It is limited because each has signatures to verify, however
+/// short it is.
 const ANSWER_ENTRIES: usize = 512;
 
-/// Consecutive entries of a term from a position on, until they have `bytes` bytes. Dropped entries
-/// of other terms are not read, so they neither use up the answer nor cost time.
+/// Returns consecutive entries of `term` from `position` on, until they reach `bytes` bytes.
+/// Dropped entries of other terms are not read, so they neither fill the answer nor cost time.
 #[must_use]
 pub fn answer_entries(reader: &dyn Reader, term: Epoch, position: u64, bytes: usize) -> Vec<Entry> {
     let (mut found, mut length) = (Vec::new(), 0usize);
@@ -519,30 +543,31 @@ pub fn log_votes(reader: &dyn Reader, term: Epoch, position: u64) -> Vec<LogVote
     scan(reader, Column::LogVote, &key, &key, 2)
 }
 
-/// The newest quorum of prepare votes behind an own commit vote.
+/// Returns the newest quorum of prepare votes for a log entry that one of our votes relies on.
 #[must_use]
 pub fn log_proof(reader: &dyn Reader) -> Option<LogCertificate> {
     get(reader, Column::LogVote, &[])
 }
 
-/// What came of an operation: its ordinal, and the outcome.
+/// Returns the ordinal and the outcome of an operation that has run.
 #[must_use]
 pub fn outcome(reader: &dyn Reader, id: &OperationId) -> Option<(u64, Outcome)> {
     get(reader, Column::Outcome, &id.0.0)
 }
 
-/// What an operation's program has said while it ran.
+/// Returns the notes that an operation's program has emitted while it ran.
 #[must_use]
 pub fn notes(reader: &dyn Reader, id: &OperationId) -> Notes {
     get(reader, Column::Outcome, &notes_key(id)).unwrap_or_default()
 }
 
-/// Key in [`Column::Outcome`] of an operation's notes, if it has any: behind its outcome.
+/// Returns the key of an operation's notes in [`Column::Outcome`]. It sorts right after the key of
+/// its outcome.
 pub(crate) fn notes_key(id: &OperationId) -> Vec<u8> {
     [&id.0.0[..], &[1]].concat()
 }
 
-/// The cut that holds a position of the log: its epoch, and the log's last position in it; first
+/// Finds the cut that added `position` to the log. Returns its epoch, and the last position, first
 /// position and term of its new entries.
 #[must_use]
 pub fn log_cut(reader: &dyn Reader, position: u64) -> Option<(Epoch, u64, u64, Epoch)> {
@@ -576,7 +601,7 @@ pub fn outcomes(reader: &dyn Reader, entry: &Entry) -> Vec<(OperationId, u64, Ou
     entry.numbered().filter_map(ran).collect()
 }
 
-/// Deletes the rows by which objects find an entry.
+/// Returns the writes that delete an entry from the logs of the objects that it has called.
 pub(crate) fn delete_object_log(reader: &dyn Reader, entry: &Entry) -> impl Iterator<Item = Write> {
     let nested = outcomes(reader, entry).into_iter().flat_map(|(id, ..)| notes(reader, &id).calls);
     let objects: std::collections::BTreeSet<_> =
@@ -593,8 +618,8 @@ pub fn object_log(reader: &dyn Reader, object: &Address, position: u64) -> Vec<u
     get(reader, Column::ObjectLog, &object_log_key(object, position)).unwrap_or_default()
 }
 
-/// Id and outcome of an item, if it has run at this ordinal. An operation that was listed before
-/// its turn runs later, or never.
+/// Returns the id and outcome of an item if it has run at `ordinal`. An operation that entered the
+/// log before its turn runs at a later ordinal, or never.
 #[must_use]
 pub fn outcome_at(
     reader: &dyn Reader,
@@ -611,7 +636,8 @@ const PRUNED: &[u8] = b"pruned";
 /// Key in [`Column::Kept`] of the first epoch of which more is kept than its payments.
 const THINNED: &[u8] = b"thinned";
 
-/// Before the epoch of a fetched state, in [`Column::Kept`].
+/// The prefix of the rows in [`Column::Kept`] that record gaps. The epoch of the fetched state
+/// follows it.
 const GAP: &[u8] = b"gap";
 
 /// Key in [`Column::Kept`] of the position of the log in the newest fetched state.
@@ -621,14 +647,14 @@ const FETCHED: &[u8] = b"fetched";
 /// histories.
 const HISTORIES: &[u8] = b"histories";
 
-/// The first epoch from which on no cut has left out its rows of account histories. Earlier rows
-/// may exist, but they have gaps.
+/// Returns the first epoch from which on account histories are complete. Earlier rows may exist,
+/// but some cuts have left theirs out.
 #[must_use]
 pub fn histories_since(reader: &dyn Reader) -> Epoch {
     get(reader, Column::Kept, HISTORIES).unwrap_or_default()
 }
 
-/// The cut of `epoch` gets no rows of account histories.
+/// Returns the write that records that the cut of `epoch` gets no rows of account histories.
 pub(crate) fn put_without_histories(epoch: Epoch) -> Write {
     put(Column::Kept, HISTORIES.to_vec(), &Epoch(epoch.0.saturating_add(1)))
 }
@@ -639,26 +665,26 @@ pub fn pruned(reader: &dyn Reader) -> Epoch {
     get(reader, Column::Kept, PRUNED).unwrap_or_default()
 }
 
-/// The first epoch of which everything is kept. Of earlier ones there are the payments with their
-/// batches and cuts, and no votes, reports or headers.
+/// Returns the first epoch that is kept in full. Earlier epochs have at most their payments,
+/// batches and cuts, but no votes, reports or headers.
 #[must_use]
 pub fn thinned(reader: &dyn Reader) -> Epoch {
     let thinned: Epoch = get(reader, Column::Kept, THINNED).unwrap_or_default();
     thinned.max(pruned(reader))
 }
 
-/// Of epochs before `epoch` only payments are kept from now on.
+/// Returns the write that records that only payments are kept of the epochs before `epoch`.
 pub(crate) fn put_thinned(epoch: Epoch) -> Write {
     put(Column::Kept, THINNED.to_vec(), &epoch)
 }
 
-/// Epochs before `epoch` are deleted from now on.
+/// Returns the write that records that the epochs before `epoch` are being deleted.
 pub(crate) fn put_pruned(epoch: Epoch) -> Write {
     put(Column::Kept, PRUNED.to_vec(), &epoch)
 }
 
-/// Epochs that this store lacks because a later state was fetched: each time the newest cut before,
-/// and that of the state.
+/// Returns the gaps in this store, each as the epoch of the last cut before it and the epoch of the
+/// fetched state.
 pub fn gaps(reader: &dyn Reader) -> impl Iterator<Item = (Epoch, Epoch)> {
     let gap = |(key, value): (Vec<u8>, Vec<u8>)| {
         let fetched = Epoch(u64::from_be_bytes(*key.last_chunk::<8>()?));
@@ -667,8 +693,8 @@ pub fn gaps(reader: &dyn Reader) -> impl Iterator<Item = (Epoch, Epoch)> {
     rows(reader, Column::Kept, GAP, GAP).filter_map(gap)
 }
 
-/// The last position of the log in the newest state that was fetched, or 0. Up to it, entries may
-/// be missing between those that are here.
+/// Returns the log's last position in the newest fetched state, or 0 if there is none. Up to that
+/// position, the stored entries may have gaps.
 #[must_use]
 pub fn fetched_position(reader: &dyn Reader) -> u64 {
     get(reader, Column::Kept, FETCHED).unwrap_or_default()
@@ -678,75 +704,82 @@ pub(crate) fn put_fetched_position(position: u64) -> Write {
     put(Column::Kept, FETCHED.to_vec(), &position)
 }
 
-/// A state of epoch `fetched` replaces one of epoch `before`.
+/// Returns the write that records a gap: a fetched state of epoch `fetched` replaces the state of
+/// epoch `before`.
 pub(crate) fn put_gap(before: Epoch, fetched: Epoch) -> Write {
     put(Column::Kept, [GAP, &epoch_key(fetched)].concat(), &before)
 }
 
-/// The first epoch all of whose payments are here: earlier ones are deleted, or were never fetched.
+/// Returns the first epoch from which on this store has all payments. Earlier ones have been pruned
+/// or skipped.
 #[must_use]
 pub fn first_kept(reader: &dyn Reader) -> Epoch {
     let fetched = gaps(reader).last().map(|(_, fetched)| Epoch(fetched.0.saturating_add(1)));
     pruned(reader).max(fetched.unwrap_or_default())
 }
 
-/// A time of the log from which on the outcomes of all operations are here, microseconds. `None` if
-/// no such time is known.
+/// Returns a time of the log from which on this store has the outcomes of all operations, in
+/// microseconds, or `None` if no such time is known.
 #[must_use]
 pub(crate) fn outcomes_since_us(reader: &dyn Reader) -> Option<u64> {
     let first = first_kept(reader);
     if first == Epoch(0) {
         return Some(0);
     }
-    // The entries of earlier cuts may be stamped ahead of this one.
+    // Add a margin, because the entries of earlier cuts may be stamped later than this cut.
     let cut = decision(reader, first.max(thinned(reader)))?;
     Some(cut.value.dense.time_us.saturating_add(2 * smt_types::clock::MAX_DRIFT_US))
 }
 
-/// Whether the cut of `epoch` came with a fetched state: its batches were never here.
+/// Returns whether the cut of `epoch` came with a fetched state, so that this store never had its
+/// batches.
 #[must_use]
 pub fn is_fetched(reader: &dyn Reader, epoch: Epoch) -> bool {
     gaps(reader).any(|(_, fetched)| fetched == epoch)
 }
 
-/// Whether an own record about the cut of `epoch` that is missing has been deleted. Peers may still
-/// hold it, and that does not mean that the store was lost. A store that was lost, or restored from
-/// a copy, has deleted less, or has the gap of a fetched state there.
+/// Returns whether pruning explains why one of our records for the cut of `epoch` is missing. If it
+/// does, a peer that still holds the record is no sign that our store has lost data.
+///
+/// This cannot hide a real loss. A store that was lost or restored from a backup has either not
+/// pruned that epoch yet, or has skipped it by fetching a state.
 #[must_use]
 pub(crate) fn was_deleted(reader: &dyn Reader, epoch: Epoch) -> bool {
     epoch < thinned(reader) && !is_in_gap(reader, epoch)
 }
 
-/// The same for an applied record that names this open epoch.
+/// Returns whether pruning explains why one of our applied records is missing. `open_epoch` is the
+/// record's field of that name: the first epoch for which we had not reported when we signed it.
 #[must_use]
 pub(crate) fn was_applied_deleted(reader: &dyn Reader, open_epoch: Epoch) -> bool {
-    // A replica that has reported names the second epoch after its newest cut, and the batch may be
-    // deleted together with that cut.
+    // The record's batch may be pruned together with the cut that was our newest when we signed. If
+    // we had already reported for the next cut, the open epoch is two higher than that of the
+    // newest cut.
     Epoch(open_epoch.0.saturating_sub(2)) < pruned(reader) && !is_in_gap(reader, open_epoch)
 }
 
 /// Whether this store cannot have signed a record that names `epoch`, because it has skipped that
 /// epoch by fetching a state.
 fn is_in_gap(reader: &dyn Reader, epoch: Epoch) -> bool {
-    // What is signed after a cut may name the second epoch after it.
+    // A record that was signed just before the gap may name an epoch up to two after the store's
+    // newest cut.
     gaps(reader).any(|(before, fetched)| epoch.0 > before.0.saturating_add(2) && epoch <= fetched)
 }
 
-/// The own signed header of an epoch.
+/// Returns the header that this replica has computed for an epoch.
 #[must_use]
 pub fn own_header(reader: &dyn Reader, epoch: Epoch) -> Option<StoredHeader> {
     get(reader, Column::OwnHeader, &epoch_key(epoch))
 }
 
-/// An own header as it is stored: with its changed links, and the signature if this replica gave
-/// one.
+/// A header that this replica has computed, as it is stored.
 #[derive(Clone, Debug, PartialEq, Eq, borsh::BorshSerialize, borsh::BorshDeserialize)]
 pub struct StoredHeader {
     /// The header.
     pub header: smt_types::SnapshotHeader,
-    /// Its changed links.
+    /// The channels with other shards that the header's cut has changed.
     pub changes: smt_types::header::LinkChanges,
-    /// The own signature.
+    /// This replica's signature, if it has signed the header.
     pub signed: Option<SignedHeader>,
 }
 
@@ -772,11 +805,11 @@ pub fn headers(
     Clone, Copy, Debug, Default, PartialEq, Eq, borsh::BorshSerialize, borsh::BorshDeserialize,
 )]
 pub struct RemoteShard {
-    /// Its newest header here.
+    /// The epoch of the shard's newest known header.
     pub newest: Epoch,
-    /// Its newest header here that changed a channel with this shard.
+    /// The epoch of the shard's newest known header that changed a channel with our shard.
     pub linked: Epoch,
-    /// How many credits of this shard it is known to have consumed.
+    /// How many of our credits the shard is known to have consumed.
     pub consumed: u64,
 }
 
@@ -798,40 +831,44 @@ pub fn newest_of(reader: &dyn Reader, shard: ShardAddress) -> Option<Epoch> {
     Some(other.newest)
 }
 
-/// The newest header here of another shard that lists its channels with this one. It is never
-/// deleted.
+/// Returns the newest stored header of another shard that lists its channels with ours. That header
+/// is never pruned.
 #[must_use]
 pub fn linked_header(reader: &dyn Reader, shard: ShardAddress) -> Option<CertifiedHeader> {
     let other: RemoteShard = get(reader, Column::Other, &shard_key(shard))?;
     header(reader, shard, other.linked)
 }
 
-/// The newest cut vote of a replica in a decided cut; of this replica, the newest it has cast.
+/// Returns a replica's newest cut vote in a decided cut. For this replica itself, it is the newest
+/// cut vote that it has cast.
 #[must_use]
 pub fn seen(reader: &dyn Reader, replica: ReplicaIndex) -> Option<CutVote> {
     get(reader, Column::Seen, &[replica.0])
 }
 
-/// The batch of a payment that is in a cut: (header digest, index, epoch of its cut).
+/// Looks up a payment in the indexed cuts. Returns its batch's header digest, its index in that
+/// batch, and the epoch of its cut.
 #[must_use]
 pub fn payment(reader: &dyn Reader, id: &PaymentId) -> Option<(Digest, u16, Epoch)> {
     get(reader, Column::Payment, &id.0.0)
 }
 
-/// The batch of a payment whose slot a cut has voided: (header digest, index, epoch of that cut).
+/// Looks up a payment whose slot a cut has voided. Returns its batch's header digest, its index in
+/// that batch, and the epoch of that cut.
 #[must_use]
 pub fn void(reader: &dyn Reader, id: &PaymentId) -> Option<(Digest, u16, Epoch)> {
     get(reader, Column::Void, &id.0.0)
 }
 
-/// The rows of such a payment: by its id, and by the epoch with which it is deleted.
+/// Returns the writes that record a payment at a void slot: one row by its id, and one by its epoch
+/// for pruning.
 pub(crate) fn put_void(id: &PaymentId, (batch, index): (Digest, u16), epoch: Epoch) -> [Write; 2] {
     let by_epoch = [&epoch_key(epoch)[..], &id.0.0].concat();
     [put(Column::Void, id.0.0.to_vec(), &(batch, index, epoch)), put(Column::Voided, by_epoch, &())]
 }
 
-/// The key of a parcel in [`Column::Outbox`] or [`Column::Inbox`]: the other shard, and the number
-/// of the last credit before `count`.
+/// Returns the key in [`Column::Outbox`] or [`Column::Inbox`] of the parcel that brings a channel
+/// to `count` credits. It consists of the other shard and the number of the parcel's last credit.
 pub(crate) fn parcel_key(peer: ShardAddress, count: u64) -> Vec<u8> {
     shard_number_key(peer, count.saturating_sub(1))
 }
@@ -842,7 +879,8 @@ pub fn put_parcel(column: Column, peer: ShardAddress, parcel: &Parcel) -> Write 
     put(column, parcel_key(peer, parcel.after().count), parcel)
 }
 
-/// The parcel of such a channel that has the credit with this number.
+/// Returns the parcel that contains credit `number` of the channel with `peer`. `column` selects
+/// the outbox or the inbox.
 #[must_use]
 pub fn parcel(
     reader: &dyn Reader,
@@ -855,7 +893,7 @@ pub fn parcel(
     (found.before().count <= number).then_some(found)
 }
 
-/// The parcel after which such a channel has `count` credits.
+/// Returns the parcel that brings the channel with `peer` to exactly `count` credits.
 pub(crate) fn parcel_ending_at(
     reader: &dyn Reader,
     column: Column,
@@ -865,8 +903,8 @@ pub(crate) fn parcel_ending_at(
     get(reader, column, &parcel_key(peer, count))
 }
 
-/// The last of its credits from number `first` up to `count`, as many as fit a message. `None` if
-/// no parcel here ends at `count`.
+/// Returns the parcels of the channel with `peer` from credit `first` up to `count`, or the last of
+/// them that fit into a message. Returns `None` if no stored parcel ends at `count`.
 #[must_use]
 pub fn stretch(
     reader: &dyn Reader,
@@ -878,8 +916,8 @@ pub fn stretch(
     Stretch::gather(first, count, |count| parcel_ending_at(reader, column, peer, count))
 }
 
-/// A credit received from another shard: kept as long as the history that points to it. Cost: reads
-/// and hashes its parcel.
+/// Returns a credit received from another shard, which is kept as long as the history that refers
+/// to it. This reads and hashes its whole parcel.
 #[must_use]
 pub fn credit(reader: &dyn Reader, source: ShardAddress, number: u64) -> Option<Credit> {
     let parcel = parcel(reader, Column::Inbox, source, number)?;

@@ -1,5 +1,5 @@
-//! A hash map without iteration: look-ups on the hot path, and no order that could differ between
-//! runs.
+//! A hash map for look-ups on the hot path. It offers no iterators, because their order would
+//! differ between runs.
 
 #![expect(clippy::disallowed_types, reason = "wrapped here so that nobody can iterate it")]
 
@@ -8,12 +8,12 @@ use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 use std::hash::Hash;
 
-/// Number of keys to prefetch at a time: their places stay in the processor's cache until they are
-/// used.
+/// The most keys to prefetch at a time, so that their entries are still in the processor's cache
+/// when they are used.
 pub const PREFETCH_MAX: usize = 512;
 
-/// Keys to values, by look-up alone. Seeded per process: whoever chooses keys cannot make them
-/// collide, and since nothing can see the order, runs stay equal.
+/// A hash map that is accessed by key only. It is seeded per process, so an attacker cannot choose
+/// colliding keys. Runs are still deterministic, because no result depends on the order of entries.
 #[derive(Clone, Debug)]
 pub struct Table<K, V>(HashMap<K, V, foldhash::fast::RandomState>);
 
@@ -38,7 +38,7 @@ impl<K: Eq + Hash, V> Table<K, V> {
         self.0.get(key)
     }
 
-    /// The value at `key`, to change.
+    /// Returns a mutable reference to the value at `key`.
     pub fn get_mut<Q: Eq + Hash + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,
@@ -54,9 +54,11 @@ impl<K: Eq + Hash, V> Table<K, V> {
         self.0.contains_key(key)
     }
 
-    /// Loads the places of `keys` into the processor's cache. In so short a loop the processor
-    /// waits for several of them at once; a look-up between other work waits alone, and that is
-    /// most of its cost in a large table.
+    /// Loads the entries of `keys` into the processor's cache, ahead of their use.
+    ///
+    /// In a large table, most of the cost of a look-up is its cache miss. Look-ups amid other work
+    /// wait for their misses one at a time. In this tight loop, the processor waits for several
+    /// misses at once.
     pub fn prefetch<'a>(&self, keys: impl IntoIterator<Item = &'a K>)
     where
         K: 'a,
@@ -64,7 +66,8 @@ impl<K: Eq + Hash, V> Table<K, V> {
         self.prefetch_values(keys, |_| true);
     }
 
-    /// The same for values that are longer than a line of the cache. `touch` reads their parts.
+    /// Like `prefetch`, but for values that are larger than a cache line. `touch` should read each
+    /// part of a value.
     pub fn prefetch_values<'a>(
         &self,
         keys: impl IntoIterator<Item = &'a K>,
@@ -82,12 +85,12 @@ impl<K: Eq + Hash, V> Table<K, V> {
         self.0.entry(key)
     }
 
-    /// Sets the value at `key` and answers what was there.
+    /// Sets the value at `key`, and returns the previous one.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         self.0.insert(key, value)
     }
 
-    /// Takes the value at `key` out.
+    /// Removes and returns the value at `key`.
     pub fn remove<Q: Eq + Hash + ?Sized>(&mut self, key: &Q) -> Option<V>
     where
         K: Borrow<Q>,
@@ -95,7 +98,7 @@ impl<K: Eq + Hash, V> Table<K, V> {
         self.0.remove(key)
     }
 
-    /// Removes everything; keeps the memory.
+    /// Removes all entries, but keeps the allocated memory.
     pub fn clear(&mut self) {
         self.0.clear();
     }
@@ -105,20 +108,20 @@ impl<K: Eq + Hash, V> Table<K, V> {
         self.0.reserve(more);
     }
 
-    /// Number of values.
+    /// Returns the number of entries.
     #[must_use]
     pub fn len(&self) -> usize {
         self.0.len()
     }
 
-    /// Whether there are none.
+    /// Returns whether the table has no entries.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Visits all values in an order that differs from run to run: only for what does not depend on
-    /// it.
+    /// Visits all values in an order that differs between runs. Use it only where the result does
+    /// not depend on that order.
     pub fn for_each(&self, visit: impl FnMut(&V)) {
         self.0.values().for_each(visit);
     }

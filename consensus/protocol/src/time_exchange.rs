@@ -1,5 +1,5 @@
-//! Requests the time of the committee's members, and counts their answers. `peer_clocks.rs` judges
-//! them, and `timeouts.rs` takes their round trips.
+//! Requests the time from the committee's members, and handles their answers. `peer_clocks.rs` uses
+//! the answers to check our clock, and `timeouts.rs` to measure the round trip.
 
 use crate::context::Cx;
 use crate::effect::Ignored;
@@ -22,7 +22,7 @@ impl Parts {
         }
     }
 
-    /// A peer's answer to [`Ask::Time`].
+    /// Handles a peer's answer to [`Ask::Time`], which may allow this replica to start voting.
     pub(crate) fn on_time(&mut self, cx: &mut Cx<'_>, from: NodeId, time: Time) {
         let (was_voting, id) = (cx.is_voting(), cx.id);
         if from == cx.me()
@@ -31,7 +31,7 @@ impl Parts {
             return cx.ignore(Ignored::Unfit);
         }
         cx.round_trips.take(cx.now, &id.committee, from.replica, time.asked_us);
-        self.certify.pool.round_trip = cx.round_trip();
+        self.certify.mempool.round_trip = cx.round_trip();
         if cx.is_voting() && !was_voting {
             self.begin_voting(cx);
         }

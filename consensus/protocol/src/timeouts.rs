@@ -1,63 +1,67 @@
-//! How long to wait for peers: every timeout that distance can outlast, and the round trip that
-//! they follow (protocol.md 5.8).
+//! The timeouts that depend on the distance between replicas, and the measurement of the round trip
+//! from which they are derived (protocol.md 5.8).
 //!
-//! A [`Wait`] lasts a fixed time or some round trips, whichever is longer. So up to
-//! [`RoundTrip::NEAR`] nothing depends on the measurement.
+//! A [`Wait`] lasts a fixed time or a number of round trips, whichever is longer. So on a *near*
+//! network, with a round trip up to [`RoundTrip::NEAR`], nothing depends on the measurement.
 //!
-//! The samples are the answers to the comparison of clocks. Three rules keep anybody from
-//! stretching timeouts:
+//! The samples come from the requests by which replicas compare their clocks. Three rules keep
+//! misleading samples from stretching the timeouts:
 //!
-//! | against | rule |
-//! | --- | --- |
-//! | load, loss and pauses | a peer's round trip is the shortest of its last [`SAMPLES`] |
-//! | liars who answer late | the committee's round trip leaves out as many of the slowest peers as may lie |
-//! | more faults than the committee bears | it counts as [`RoundTrip::MAX`] at most |
+//! - Load, loss and pauses delay single answers. So a peer's round trip is the shortest of its last
+//!   [`SAMPLES`] samples.
+//! - Byzantine peers may answer late on purpose. So the committee's round trip ignores as many of
+//!   the slowest peers as may be Byzantine.
+//! - More peers may be faulty than the committee tolerates. So the round trip is capped at
+//!   [`RoundTrip::MAX`].
 
 use smt_types::{Committee, ReplicaIndex};
 use std::collections::BTreeMap;
 
-/// Samples kept of each peer.
+/// The number of samples kept for each peer.
 pub const SAMPLES: usize = 4;
 
-/// How long a silent peer's samples count, microseconds. A near peer that has died must not hide
-/// how far the others are.
+/// How long a peer's samples still count after it has stopped answering, in microseconds. They
+/// expire because a nearby peer that has crashed must not hide how far away the others are.
 const SILENT_US: u64 = 25_000_000;
 
-/// How often a wait doubles at most.
+/// The most times that a timeout doubles.
 pub(crate) const DOUBLINGS_MAX: u8 = 4;
 
-/// What a node waits for.
+/// The kinds of timeouts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wait {
-    /// Peers' signatures of a header, before they are requested.
+    /// The wait for peers' signatures of a header, before they are requested.
     Signatures,
-    /// The answer to a request, before the next peer gets it.
+    /// The wait for the answer to a request, before it is sent to the next peer.
     Answer,
-    /// A quorum's answers about this replica's records, before all are asked again.
+    /// The wait for a quorum to answer which of this replica's records they hold, before all are
+    /// asked again.
     Records,
-    /// An operation or an entry to become final, before it is retransmitted.
+    /// The wait for an operation or a log entry to become final, before it is retransmitted.
     Resend,
-    /// The sequencer, before it is suspected.
+    /// The wait for the sequencer to make progress, before it is suspected.
     Sequencer,
-    /// Votes and applied records for a batch, before it is retransmitted.
+    /// The wait for the votes and applied records of a batch, before it is retransmitted.
     Batch,
-    /// The certificate of a locked payment, before a voter takes over from the gateway.
+    /// The wait for the certificate of a payment that a voter has accepted, before the voter takes
+    /// over from the gateway.
     Lock,
-    /// A gateway's full queue to empty.
+    /// The time within which a gateway's full mempool of payments should drain.
     Queue,
-    /// The answer to a forwarded call, before another replica gets the call too.
+    /// The wait for the answer to a forwarded call, before it is sent to another replica too.
     Forwarded,
-    /// The first view of a cut. On a near network,
-    /// [`Params::view_timeout_us`](crate::Params::view_timeout_us) is longer.
+    /// The timeout of a cut's first view. On a near network,
+    /// [`Params::view_timeout_us`](crate::Params::view_timeout_us) is longer and applies instead.
     View,
-    /// The proposer's copy of a certified header, before this replica publishes its own.
+    /// The wait for the proposer to publish a certified header, before this replica publishes it.
     Publish,
-    /// Another replica's receipts.
+    /// The wait for another replica's answer to a request for receipts.
     Receipts,
 }
 
 impl Wait {
-    /// Its length on a near network in microseconds, and in round trips on others.
+    /// Returns the timeout's fixed length in microseconds, and its length in round trips. The
+    /// longer one applies.
     const fn length(self) -> (u64, u64) {
         match self {
             Wait::Signatures => (50_000, 1),
@@ -65,16 +69,16 @@ impl Wait {
             Wait::Records => (200_000, 2),
             // An operation takes two round trips, and a lost packet one more.
             Wait::Resend => (125_000, 3),
-            // Twice that, so that a retransmission can still succeed.
+            // This is twice `Resend`, so that a retransmission can still succeed.
             Wait::Sequencer => (250_000, 6),
-            // A payment takes two round trips too.
+            // A payment takes two round trips, and a lost packet one more.
             Wait::Batch => (200_000, 3),
             Wait::Lock => (1_000_000, 4),
-            // A payment stays in the queue for the round trip of its votes.
+            // A payment stays in the mempool for the round trip of its votes.
             Wait::Queue => (250_000, 2),
             Wait::Forwarded => (250_000, 3),
-            // Proposal and two phases take one and a half, fetching what it names one, and a lost
-            // packet one more.
+            // Four round trips: 1.5 for the proposal and both votes, one to fetch missing batches,
+            // and one for a lost packet, rounded up.
             Wait::View => (0, 4),
             Wait::Publish => (300_000, 2),
             // A large answer has to open TCP's congestion window first.
@@ -89,39 +93,40 @@ impl Wait {
 pub struct RoundTrip(u64);
 
 impl RoundTrip {
-    /// The longest one that stretches no timeout.
+    /// The longest round trip that stretches no timeout.
     pub const NEAR: RoundTrip = RoundTrip(40_000);
 
-    /// The longest one that counts. It is more than a cable around half the earth takes.
+    /// The cap on the round trip. It exceeds that of a cable around half the earth.
     pub const MAX: RoundTrip = RoundTrip(500_000);
 
-    /// From microseconds, at most [`RoundTrip::MAX`].
+    /// Converts from microseconds, capped at [`RoundTrip::MAX`].
     #[must_use]
     pub fn from_us(us: u64) -> RoundTrip {
         RoundTrip(us).min(RoundTrip::MAX)
     }
 
-    /// In microseconds.
+    /// Returns the round trip in microseconds.
     #[must_use]
     pub fn as_us(self) -> u64 {
         self.0
     }
 
-    /// Whether timeouts depend on it.
+    /// Returns whether the round trip is long enough to stretch timeouts.
     #[must_use]
     pub fn is_far(self) -> bool {
         self > RoundTrip::NEAR
     }
 
-    /// How long to wait, microseconds.
+    /// Returns the length of the timeout `wait` at this round trip, in microseconds.
     #[must_use]
     pub fn wait_us(self, wait: Wait) -> u64 {
         let (near_us, round_trips) = wait.length();
         near_us.max(self.0.saturating_mul(round_trips))
     }
 
-    /// The same after `doublings`. A back-off ends at the same length at any distance, so that it
-    /// never outlasts a fault for longer.
+    /// Returns the length of the timeout `wait` after `doublings` steps of backoff, in
+    /// microseconds. The cap is the same at any distance, so distance does not delay recovery after
+    /// a fault.
     #[must_use]
     pub fn backed_off_us(self, wait: Wait, doublings: u32) -> u64 {
         let longest_us = wait.length().0 << DOUBLINGS_MAX;
@@ -132,7 +137,7 @@ impl RoundTrip {
 /// The newest round trips to one peer.
 #[derive(Clone, Copy, Debug)]
 struct Samples {
-    /// Newest first. The first sample fills all places.
+    /// The samples, newest first. A peer's first sample fills the whole array.
     round_trips: [RoundTrip; SAMPLES],
     answered_at: u64,
 }
@@ -141,7 +146,8 @@ struct Samples {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RoundTrips {
     peers: BTreeMap<ReplicaIndex, Samples>,
-    /// The committee's round trip by each peer's shortest sample, and by its longest.
+    /// The committee's round trip, computed from each peer's shortest sample. `longest` uses each
+    /// peer's longest sample instead.
     shortest: RoundTrip,
     longest: RoundTrip,
 }
@@ -151,13 +157,14 @@ impl RoundTrips {
         self.shortest
     }
 
-    /// Whether some samples say that the committee is far. Then it is measured often: they may stem
-    /// from a stall, or be the first of a slower route.
+    /// Returns whether some samples suggest that the committee is far apart. The round trip is then
+    /// measured more often, to find out soon whether those samples came from a brief stall or the
+    /// route has really become slower.
     pub(crate) fn may_be_far(&self) -> bool {
         self.longest.is_far()
     }
 
-    /// A member has answered a request of `asked_at`.
+    /// Records a sample: the member `from` has just answered a request that was sent at `asked_at`.
     pub(crate) fn take(
         &mut self,
         now: u64,
@@ -176,8 +183,8 @@ impl RoundTrips {
         self.longest = self.without_slowest(committee, Ord::max);
     }
 
-    /// The longest round trip but for those of as many peers as may lie. Silent peers count as the
-    /// slowest.
+    /// Returns the longest round trip after ignoring as many of the slowest peers as may be
+    /// Byzantine. Silent peers count as the slowest. `choose` picks among each peer's samples.
     fn without_slowest(
         &self,
         committee: &Committee,

@@ -1,15 +1,18 @@
-//! Which replicas stay connected to each other.
+//! Decides which replicas stay connected to each other.
 //!
-//! A replica's *partners* are its committee, and the replica of its index in each
-//! [adjacent](crate::routes) shard. So each level above a district adds two partners, and gossip
-//! reaches every replica of a triangle without leaving it.
+//! A replica's *partners* are its committee, and the replica with the same index in each
+//! [adjacent](crate::routes) shard. So each level of the hierarchy above a district (a triangle of
+//! 27 shards) adds two partners, and gossip reaches every replica of a triangle without leaving it.
+//!
+//! Clients' requests do not travel along these links. A node dials their shard instead, so that no
+//! node in between can drop or read them.
 
 use crate::config::Network;
 use crate::routes::Routes;
 use smt_types::ShardAddress;
 use smt_types::message::NodeId;
 
-/// Up to this many replicas, all are partners.
+/// In a network of up to this many replicas, all are partners of each other.
 const FULL_MESH_MAX: usize = 27;
 
 /// The district of a shard.
@@ -23,7 +26,8 @@ pub fn adjacent(shard: ShardAddress) -> impl Iterator<Item = ShardAddress> {
     Routes::STANDARD.adjacent(shard)
 }
 
-/// The fewest steps between adjacent shards that lead from one shard to another: at most seven.
+/// Returns the fewest hops between adjacent shards that lead from one shard to another, which is at
+/// most seven.
 #[must_use]
 pub fn distance(from: ShardAddress, to: ShardAddress) -> usize {
     let (above, differs) = (district(from).level(), |at: u8| from.trit(at) != to.trit(at));

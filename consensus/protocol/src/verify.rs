@@ -1,9 +1,11 @@
-//! The gate: checks the form, the committee and the signatures of what comes in. State machines
-//! take only [`Verified`] values and [`VerifiedMessage`]s, and only the gate makes these.
+//! The *gate*, which checks the form, the committee and the signatures of all incoming messages.
+//! The state machines accept only [`Verified`] values and [`VerifiedMessage`]s, and only the gate
+//! can create those.
 //!
-//! It checks every signature, with one exception (protocol.md 3.4). If a replica of a triad has the
-//! certificate for all payments of a batch before the batch itself, then both of its peers have
-//! verified the payers. It does not verify them again, and does not vote on that batch.
+//! The gate verifies every signature, with one exception in a triad (protocol.md 3.4). A replica
+//! may receive a certificate for all payments of a batch before the batch itself. The certificate
+//! proves that both of its peers have verified the payers' signatures. So the replica does not
+//! verify them again, and does not vote on that batch.
 
 pub(crate) mod verified;
 
@@ -27,25 +29,25 @@ use smt_types::{
 use std::sync::Arc;
 use verified::BatchPayments;
 
-/// Checks what comes in for one replica.
+/// Verifies the incoming messages and client requests of one replica.
 #[derive(Clone)]
 pub struct Gate {
     node: NodeId,
     network: Arc<Network>,
     roster: Roster,
     checker: Arc<dyn Checker>,
-    /// Operations whose signatures have been checked lately.
+    /// The operations whose signatures have been verified recently.
     valid: Arc<Cache<()>>,
-    /// Batches whose certificates have come lately, by header digest, each with the number of
-    /// payments that a quorum has all accepted.
+    /// The batches for which a certificate of all payments has arrived recently: header digest →
+    /// number of payments.
     certified: Arc<Cache<u16>>,
 }
 
-/// Number of batches whose certificates a gate remembers. The batch follows its certificate at
-/// once.
+/// The number of certificates that a gate remembers. A small number suffices, because the batch
+/// directly follows its certificate.
 const CERTIFICATES_KNOWN: usize = 1_024;
 
-/// Number of operations that a gate remembers: some seconds' worth.
+/// The number of verified operations that a gate remembers, which is a few seconds' worth.
 const OPERATIONS_KNOWN: usize = 8_192;
 
 type Signed = (PublicKey, Digest, Signature);
@@ -58,7 +60,8 @@ fn header_refused(error: HeaderError) -> Refused {
     }
 }
 
-/// What an operation's signature is checked with, behind a mark by which a valid one is remembered.
+/// Returns the cache key under which an operation is remembered as valid, and the key, digest and
+/// signature to verify.
 fn caller(signed: &SignedOperation) -> ([u8; 32], Signed) {
     let SignedOperation { operation, signature } = signed;
     let (id, mut mark) = (operation.id().0, hash::hasher(Domain::Operation));
@@ -68,7 +71,7 @@ fn caller(signed: &SignedOperation) -> ([u8; 32], Signed) {
 }
 
 impl Gate {
-    /// A gate for `node`; `None` if the network has no such shard.
+    /// Creates a gate for `node`. Returns `None` if the network has no such shard.
     #[must_use]
     pub fn new(node: NodeId, network: Arc<Network>, checker: Arc<dyn Checker>) -> Option<Gate> {
         network.committee(node.shard)?;
@@ -82,13 +85,13 @@ impl Gate {
         })
     }
 
-    /// The same gate with the committees of `roster`, which learns from it too.
+    /// Makes the gate use `roster`. The hand-overs that it verifies are added to that roster too.
     #[must_use]
     pub fn sharing(self, roster: Roster) -> Gate {
         Gate { roster, ..self }
     }
 
-    /// The committees that it knows.
+    /// Returns the committees that the gate knows.
     #[must_use]
     pub fn roster(&self) -> &Roster {
         &self.roster
@@ -108,10 +111,11 @@ impl Gate {
         }
     }
 
-    /// Checks clients' operations together, in order, as [`Gate::payments`] does.
+    /// Verifies clients' operations as one batch, as [`Gate::payments`] does. The results are in
+    /// the same order.
     ///
     /// # Errors
-    /// [`Refused::Signature`], each operation for itself.
+    /// [`Refused::Signature`] for each operation whose signature is invalid.
     #[must_use]
     pub fn operations(
         &self,
@@ -131,11 +135,11 @@ impl Gate {
         each.collect()
     }
 
-    /// Checks clients' payments together, in order; a false signature costs its own payment only.
-    /// Cost: one batch check where all are valid.
+    /// Verifies clients' payments, and returns the results in the same order. An invalid signature
+    /// fails only its own payment. If all are valid, this costs one batch verification.
     ///
     /// # Errors
-    /// [`Refused::Signature`], each payment for itself.
+    /// [`Refused::Signature`] for each payment whose signature is invalid.
     #[must_use]
     pub fn payments(
         &self,
@@ -155,7 +159,8 @@ impl Gate {
         .collect()
     }
 
-    /// Checks a message. Cost: every signature in it, in one batch where all must hold.
+    /// Verifies a peer's message with every signature in it. Signatures that must all be valid are
+    /// verified as one batch.
     ///
     /// # Errors
     /// [`Refused`] naming the first fault.
@@ -180,8 +185,8 @@ impl Gate {
                 self.under(&self.roster.signer_of(&signed.header)?.0).message(&message)?;
             }
             _ => {
-                // A replica that is behind needs the records of closed committees. The core ignores
-                // all but those of its own.
+                // Accept the records of any known committee, because a replica that is behind needs
+                // those of closed ones. The core ignores all but its current committee's.
                 let known = self.roster.of(here).ok_or(Refused::Foreign("message"))?;
                 let named = known.committees().rev().find(|committee| message.is_of(committee));
                 let under = self.under(named.ok_or(Refused::Unknown(message.kind()))?);
@@ -191,9 +196,11 @@ impl Gate {
         Ok(VerifiedMessage { message, payments })
     }
 
-    /// Checks the signatures of batches, their records and lists of operations as one batch, which
-    /// costs less. This decides nothing: it only serves a checker that remembers valid signatures
-    /// for [`Gate::message`].
+    /// Verifies the signatures of several messages in advance and all at once, which is cheaper
+    /// than one by one. It covers batches, certificates, applied records and operations.
+    ///
+    /// This does not accept or refuse any message. It only fills the checker's cache of valid
+    /// signatures, if the checker has one, so that [`Gate::message`] is faster afterwards.
     pub fn check_ahead<'a>(&self, messages: impl Iterator<Item = &'a Message>) {
         let Some(committee) = self.roster.newest(self.node.shard) else { return };
         let under = self.under(&committee);
@@ -223,13 +230,14 @@ impl Gate {
             }
             _ => None,
         };
-        // Nobody is blamed for messages of an unknown committee, so they must cost nothing.
+        // Skip messages of other committees. A peer is not penalised for sending those, so it could
+        // otherwise make us verify signatures at no cost to itself.
         let ours = messages.filter(|message| message.is_of(&committee));
         self.checker.check_all(&ours.filter_map(signatures).flatten().collect::<Vec<_>>());
     }
 
-    /// Checks a certified header. Of a closed committee only the last one counts, unless
-    /// `takes_old`: its keys may have leaked since.
+    /// Verifies a certified header. Unless `takes_old` is set, only the last header of a closed
+    /// committee is accepted, because that committee's keys may have leaked since.
     fn header(&self, certified: &CertifiedHeader, takes_old: bool) -> Result<(), Refused> {
         let (committee, is_old) = self.roster.signer_of(&certified.header)?;
         if is_old && !takes_old {
@@ -246,20 +254,27 @@ impl Gate {
         self.header(certified, certified.header.shard == self.node.shard)
     }
 
-    /// What it checks signatures with.
+    /// Returns the checker that verifies signatures.
     #[must_use]
     pub fn checker(&self) -> &dyn Checker {
         self.checker.as_ref()
     }
 
-    fn under<'a>(&'a self, committee: &'a Committee) -> Under<'a> {
+    fn under<'a>(&'a self, committee: &'a Committee) -> CommitteeGate<'a> {
         let Gate { node, network, checker, valid, certified, .. } = self;
-        Under { node: *node, network, committee, checker: checker.as_ref(), valid, certified }
+        CommitteeGate {
+            node: *node,
+            network,
+            committee,
+            checker: checker.as_ref(),
+            valid,
+            certified,
+        }
     }
 }
 
-/// The gate for the records of one committee of its own shard.
-struct Under<'a> {
+/// Verifies records against one particular committee of our shard.
+struct CommitteeGate<'a> {
     node: NodeId,
     network: &'a Network,
     committee: &'a Committee,
@@ -268,7 +283,7 @@ struct Under<'a> {
     certified: &'a Cache<u16>,
 }
 
-impl Under<'_> {
+impl CommitteeGate<'_> {
     /// Verifies a message. Returns its payments if it is a batch.
     fn message(&self, message: &Message) -> Result<BatchPayments, Refused> {
         match message {
@@ -301,7 +316,8 @@ impl Under<'_> {
             Message::ViewChange(change, value) => {
                 self.view_change(change)?;
                 let named = change.prepared.as_ref().map(|p| p.value);
-                // The value itself may be missing.
+                // The prepared value is optional, but if it is attached it must be the one that the
+                // view change names.
                 if value.as_ref().is_some_and(|value| named != Some(value.digest())) {
                     return Err(Refused::Malformed("view change"));
                 }
@@ -370,7 +386,8 @@ impl Under<'_> {
         if *committee == self.committee.digest() { Ok(()) } else { Err(Refused::Foreign(what)) }
     }
 
-    /// The gateway's own signatures of a batch and of its vote. `None` if the gateway is no member.
+    /// Returns the gateway's signatures of a batch and of its vote, to be verified. Returns `None`
+    /// if the gateway is not a member.
     fn gateway_signatures(&self, batch: &Batch, vote: Option<&Vote>) -> Option<Vec<Signed>> {
         let mut items =
             vec![self.item(batch.header.gateway, batch.header.digest(), batch.signature)?];
@@ -378,16 +395,19 @@ impl Under<'_> {
         Some(items)
     }
 
-    /// The number of payments of a batch, if this certificate spares this replica from verifying
-    /// their payers. Followers verify them all, because they audit the committee.
+    /// Checks whether `certificate` lets this replica skip verifying the payers' signatures in the
+    /// certificate's batch. If so, returns the number of payments in that batch.
+    ///
+    /// Two conditions must hold: the committee is a triad, and every payment of the batch has a
+    /// quorum of votes. A follower never skips the signatures, because it audits the committee.
     fn spares_payers(&self, certificate: &Certificate) -> Option<u16> {
         let (count, quorum) = (certificate.votes.first()?.bits.count(), self.committee.quorum());
         let is_in_triad = quorum == 2 && !self.node.is_follower();
         (is_in_triad && certificate.certified(count, quorum).is_full()).then_some(count)
     }
 
-    /// A batch and its gateway's vote. All signatures are checked together. Only if that fails is
-    /// each checked alone.
+    /// Verifies a batch and its gateway's vote. All signatures are verified together, and
+    /// individually only if that fails.
     fn batch(&self, batch: &Batch, vote: Option<&Vote>) -> Result<BatchPayments, Refused> {
         let header = &batch.header;
         self.ours(&header.committee, "batch")?;
@@ -402,8 +422,10 @@ impl Under<'_> {
             return Err(Refused::Malformed("vote of a gateway"));
         }
         let mut items = self.gateway_signatures(batch, vote).ok_or(Refused::Foreign("batch"))?;
-        // A certificate serves only once. If the gateway sends the batch again, it wants this
-        // replica's vote.
+        // If a certificate for the whole batch has just arrived, skip the payers' signatures. Do so
+        // only once, which is why `take` removes the certificate from the cache. If the gateway
+        // sends the batch again, it wants our vote, and we vote only on payments that we have
+        // verified.
         let is_certified = self.certified.take(&digest.0) == Some(header.count);
         let (own, payments) = (
             items.len(),
@@ -427,7 +449,8 @@ impl Under<'_> {
         if let Some(vote) = vote {
             self.vote(vote)?;
         }
-        // The gateway has signed this content, so a payer's false signature is evidence against it.
+        // The gateway has signed this batch, so an invalid payer's signature in it is evidence
+        // against the gateway.
         let valid = self.checker.check_each(items.get(own..).unwrap_or_default());
         let bad = valid.iter().position(|valid| !valid);
         if bad.is_none() {
@@ -444,7 +467,7 @@ impl Under<'_> {
         Err(evidence.map_or(Refused::Signature("payment"), |e| Refused::Misbehaviour(Box::new(e))))
     }
 
-    /// An entry, its sequencer's vote, and the operations in it.
+    /// Verifies a log entry, its sequencer's vote, and the operations in it.
     fn entry(&self, entry: &Entry, vote: Option<&LogVote>) -> Result<(), Refused> {
         let SignedEntryHeader { header, signature } = &entry.signed;
         self.ours(&header.committee, "log entry")?;
@@ -471,8 +494,8 @@ impl Under<'_> {
         self.one(vote.replica, vote.digest(), vote.signature, "vote for the log")
     }
 
-    /// Callers' signatures. An operation comes by itself and once more in its entry: those found
-    /// valid are remembered.
+    /// Verifies the callers' signatures of operations. Valid ones are cached, because each
+    /// operation arrives once by itself and once more in its entry.
     fn callers<'a>(
         &self,
         operations: impl Iterator<Item = &'a SignedOperation>,
@@ -502,7 +525,8 @@ impl Under<'_> {
         Ok(())
     }
 
-    /// The signatures in a certificate. `None` if a voter is no member.
+    /// Returns the signatures of a certificate, to be verified. Returns `None` if a voter is not a
+    /// member.
     fn votes(&self, certificate: &Certificate) -> Option<Vec<Signed>> {
         certificate
             .votes()
@@ -596,7 +620,9 @@ impl Under<'_> {
         }
     }
 
-    /// Records must have this replica's own signature.
+    /// Verifies a peer's answer to our request for the newest records that we have signed. A
+    /// replica asks for them after a start, to detect whether its store has lost any. So each
+    /// record must have this replica's own signature.
     fn records(&self, records: &Records) -> Result<(), Refused> {
         let me = self.node.replica;
         let mine = |replica: ReplicaIndex| {

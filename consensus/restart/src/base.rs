@@ -1,4 +1,8 @@
-//! Chooses the state from which each old shard is continued, and verifies it.
+//! Chooses the *base state* from which each old shard is continued, and verifies it.
+//!
+//! The candidates come from *exports*, the untrusted extracts of the stopped network's stores. If
+//! the exports cannot prove that a state includes everything that was final, the shard is *in
+//! doubt*, and the operators must choose its header.
 
 use crate::error::RestartError;
 use crate::export::Export;
@@ -14,12 +18,12 @@ use std::sync::Arc;
 /// An export with the name of its file.
 pub(crate) type Named = (String, Export);
 
-/// All that the exports say about one shard.
+/// Everything that the exports contain about one shard.
 pub(crate) struct Sources<'a> {
     pub(crate) shard: ShardAddress,
     pub(crate) succession: Arc<Succession>,
     pub(crate) exports: Vec<&'a Named>,
-    /// The verified headers of this shard that other shards' stores had.
+    /// The verified headers of this shard that were found in other shards' stores.
     pub(crate) seen: Vec<&'a CertifiedHeader>,
     pub(crate) checker: &'a dyn Checker,
     genesis_header: &'a SnapshotHeader,
@@ -33,8 +37,8 @@ pub(crate) struct Base<'a> {
     pub(crate) end: ShardEnd,
 }
 
-/// Sorts the exports by shard, in shard order. Hand-overs and headers carry their own proof, so
-/// those that do not verify are just ignored.
+/// Groups the exports by shard, in shard order. Hand-overs and headers carry their own proofs, so
+/// any that do not verify are simply ignored.
 pub(crate) fn by_shard<'a>(
     network: &'a Network,
     exports: &'a [Named],
@@ -83,7 +87,8 @@ fn invalid(name: &str, why: impl ToString) -> RestartError {
 }
 
 impl<'a> Sources<'a> {
-    /// Chooses the state whose header is among `chosen`, or else the newest one.
+    /// Chooses the export whose header is among `chosen`, or else the newest one, and records any
+    /// doubt about it.
     pub(crate) fn choose(&self, chosen: &[Digest]) -> Result<Base<'a>, RestartError> {
         self.exports.iter().try_for_each(|(name, export)| {
             self.check_cut(export).map_err(|why| invalid(name, why))
@@ -106,8 +111,9 @@ impl<'a> Sources<'a> {
         let is_forked =
             signed.iter().any(|(epoch, digest)| own.get(epoch).is_some_and(|own| own != digest));
 
-        // Among so many seats, every quorum has an honest member, whose store has each final
-        // payment and operation.
+        // Compute how many seats' stores are needed to be sure that nothing final is lost. Any set
+        // of `needed` seats shares an honest member with every quorum. So each final payment and
+        // operation is in at least one of their stores.
         let committee = self.succession.newest();
         let needed = committee
             .size()
@@ -141,8 +147,8 @@ impl<'a> Sources<'a> {
         Ok(Base { name, export, last: LastHeader { epoch, digest, is_forked }, end })
     }
 
-    /// The doubt about a shard and the headers that the operators can choose from, unless there is
-    /// no doubt or they have chosen.
+    /// Describes the doubt about a shard, and lists the headers that the operators can choose from.
+    /// Returns `None` if there is no doubt or they have already chosen.
     pub(crate) fn undecided(&self, base: &Base<'_>, chosen: &[Digest]) -> Option<String> {
         let doubt = base.end.doubt.as_ref().filter(|_| !chosen.contains(&base.last.digest))?;
         let line = |(name, export): &&Named| {
@@ -177,9 +183,12 @@ impl<'a> Sources<'a> {
         Ok(ledger)
     }
 
-    /// The seat whose votes a store has. There is none for a follower, an imported snapshot, a key
-    /// that has lost its seat, and an old copy of a store whose key is known to have signed a later
-    /// header.
+    /// Returns the seat whose votes were recorded in this export's store. Only such a store is sure
+    /// to have everything that the seat has signed.
+    ///
+    /// Returns `None` for a follower, an imported snapshot, and a key that has lost its seat. It
+    /// also returns `None` for an outdated copy of a store. Such a copy is recognized by a later
+    /// header with the seat's signature.
     fn seat_of(&self, export: &Export) -> Option<u8> {
         let report = export.report.as_ref().filter(|report| report.shard == self.shard)?;
         let key = self.succession.newest().keys(report.replica)?.ed25519;
@@ -196,7 +205,8 @@ impl<'a> Sources<'a> {
             .then_some(report.replica.0)
     }
 
-    /// Checks that the small parts of an export fit its header.
+    /// Checks an export apart from its accounts and objects: its state parts must match its header,
+    /// this release must know its rules, and a quorum must have decided its cut.
     fn check_cut(&self, export: &Export) -> Result<(), String> {
         let header = export.header();
         export.opening.check().map_err(|error| error.to_string())?;
@@ -216,9 +226,12 @@ impl<'a> Sources<'a> {
         if is_decided { Ok(()) } else { Err("no quorum has decided its cut".to_owned()) }
     }
 
-    /// Whether an honest replica has signed a header: at least two seats have, and more than the
-    /// committee bears liars. A store that stopped right after a cut has only its own signature, so
-    /// those of all exports count together.
+    /// Returns whether an honest replica must have signed a header. This requires at least two
+    /// signers, and more signers than the number of Byzantine replicas that the committee
+    /// tolerates.
+    ///
+    /// A replica that stopped right after a cut has stored only its own signature, so the
+    /// signatures in all exports are counted together.
     fn is_proven(&self, header: &SnapshotHeader) -> bool {
         let committee = self.succession.at(header.epoch);
         let (digest, message) = (header.digest(), self.checker.header_message(header));
@@ -250,8 +263,8 @@ impl<'a> Sources<'a> {
     }
 }
 
-/// The epochs and digests of an export's header, and of the earlier ones as far as they form a
-/// chain.
+/// Returns the epoch and digest of an export's header and of its earlier headers, newest first, as
+/// far as they form an unbroken hash chain.
 fn chain(export: &Export) -> impl Iterator<Item = (Epoch, Digest)> {
     let mut expected = export.header().digest();
     std::iter::once(export.header()).chain(&export.earlier).map_while(move |header| {

@@ -1,8 +1,12 @@
-//! The accounts of the whole network during the last cut.
+//! The accounts of the whole network during the *last cut*, the single cut with which a restart
+//! settles all shards of a stopped network.
 //!
-//! Shards no longer wait for each other, so every credit reaches its payee at once. Balances are
-//! signed, because a payment that another shard has credited must be debited even if the money that
-//! funded it is lost.
+//! Each shard enters the last cut with its *base state*, the state that was recovered from its
+//! stores. Any later cuts of that shard are *lost*. All shards are handled together here, so every
+//! credit reaches its payee at once.
+//!
+//! Balances can become negative. If the payee's shard has already credited a payment, the payer
+//! must be debited, even if the payer received the money for it in a lost cut.
 
 use crate::report::Reason;
 use smt_ledger::Account;
@@ -11,15 +15,15 @@ use smt_types::{Address, Amount, Genesis, PaymentId, Seq, Slot};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-/// How much speaks for a payment. Of two payments at one seq, the one with the stronger claim is
-/// made.
+/// The strength of the evidence for a payment, weakest first. If two payments have the same payer
+/// and seq, the last cut executes the one with the stronger evidence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Claim {
-    /// A quorum has voted for it.
+    /// A quorum has voted for the payment.
     Certified,
-    /// It has a receipt, or was in a lost cut.
+    /// The payment has a receipt, or was in a cut that has been lost.
     Final,
-    /// Its payee's shard has credited it.
+    /// The payee's shard has already credited the payment.
     Credited,
 }
 
@@ -34,7 +38,8 @@ pub(crate) struct Position {
 pub(crate) struct Books<'a> {
     genesis: &'a Genesis,
     pub(crate) accounts: BTreeMap<Address, Position>,
-    /// The credits that their payees have already, and that must not be delivered again.
+    /// The credits that a payee's base state has received, although the sender's base state has not
+    /// sent them. If the last cut sends them again, they must not be delivered a second time.
     early: BTreeMap<PaymentId, Vec<Credit>>,
     candidates: BTreeMap<Slot, BTreeMap<PaymentId, (Claim, Credit)>>,
     /// The messages and replies that have been credited to objects, in order.
@@ -107,14 +112,17 @@ impl<'a> Books<'a> {
         credits.iter().position(is_it).map(|index| credits.remove(index))
     }
 
-    /// The credits that payees have, and that nobody has been debited for.
+    /// Returns the credits that payees have received, but for which no payer has been debited.
     pub(crate) fn uncovered(&self) -> impl Iterator<Item = &Credit> {
         self.early.values().flatten()
     }
 
-    /// Whether the sender of a waiting message has got its refusal from a lost cut. Then this takes
-    /// the money back from the receiver.
-    pub(crate) fn is_refused(&mut self, message: &Credit) -> bool {
+    /// Returns whether a message that still waits at its receiver was already refused in a lost
+    /// cut, and its sender has received that refusal.
+    ///
+    /// If so, the sender has its money back, while the receiver's base state still has it too. So
+    /// this also debits the receiver.
+    pub(crate) fn reclaim_if_refused(&mut self, message: &Credit) -> bool {
         let is_refusal = |reply: &Credit| {
             matches!(reply.content, Content::Refusal(..)) && reply.amount == message.amount
         };
@@ -122,8 +130,8 @@ impl<'a> Books<'a> {
         refusal.inspect(|refusal| self.take(refusal.payer, refusal.amount)).is_some()
     }
 
-    /// Proposes a key's payment for the last cut. Returns `false` if its seq has been passed
-    /// already.
+    /// Proposes a key's payment for the last cut. Returns `false` if the payer's next seq is
+    /// already beyond the payment's.
     pub(crate) fn propose(&mut self, payment: Credit, claim: Claim) -> bool {
         let is_open = payment.seq >= self.position(&payment.payer).next_seq;
         if is_open {
@@ -135,8 +143,13 @@ impl<'a> Books<'a> {
         is_open
     }
 
-    /// Makes all proposed payments that continue their payers' seqs and are funded, and then all
-    /// that have been credited. Returns the others, each with the reason.
+    /// Executes the proposed payments, in two passes.
+    ///
+    /// The first pass makes each payment that has its payer's next seq and is funded. The second
+    /// makes each payment that the payee has already received, even if it is unfunded or skips
+    /// seqs.
+    ///
+    /// Returns the remaining payments, each with the reason why it was left out.
     pub(crate) fn make_payments(&mut self) -> Vec<(Credit, Reason)> {
         self.make_funded(self.candidates.keys().map(|slot| slot.payer).collect());
         let slots: Vec<Slot> = self.candidates.keys().copied().collect();
@@ -163,8 +176,8 @@ impl<'a> Books<'a> {
         left_out
     }
 
-    /// Makes the next payments of these payers while they are funded, and then those that they have
-    /// funded in turn.
+    /// Makes the next payments of these payers as long as they are funded, and then any payments
+    /// that this money funds in turn.
     fn make_funded(&mut self, mut payers: BTreeSet<Address>) {
         while let Some(payer) = payers.pop_first() {
             let Position { balance, next_seq } = self.position(&payer);
@@ -182,8 +195,8 @@ impl<'a> Books<'a> {
         }
     }
 
-    /// The payment with the strongest claim to a slot. There is none if two are equal, which takes
-    /// a fork.
+    /// Returns the payment with the strongest claim to a slot (one seq of one payer). Returns
+    /// `None` if two claims are equally strong, which can happen only after a fork.
     fn winner(&self, slot: &Slot) -> Option<(Claim, Credit)> {
         let rivals = self.candidates.get(slot)?;
         let strongest = rivals.values().map(|(claim, _)| *claim).max()?;
@@ -191,6 +204,8 @@ impl<'a> Books<'a> {
         winners.next().filter(|_| winners.next().is_none()).cloned()
     }
 
+    /// Executes a proposed payment: it advances the payer's seq, debits the payer and credits the
+    /// payee.
     fn make(&mut self, payment: Credit) {
         self.candidates
             .entry(Slot { payer: payment.payer, seq: payment.seq })

@@ -1,8 +1,15 @@
-//! Compares the two ends of every channel between shards.
+//! Compares the two ends of every channel between shards, to find the credits that a restart must
+//! still deliver or account for. Each end is taken from its shard's *base state*, the state from
+//! which the shard is continued.
 //!
-//! Usually the sender is ahead, and the credits in between are in flight. If the sender has lost
-//! cuts, the receiver can be ahead instead. After a fork, both can have credits that the other
-//! lacks. One walk covers all three cases: it steps back from both ends until they meet.
+//! There are three cases:
+//!
+//! - Usually the sender is ahead, and the credits in between are in flight.
+//! - If the sender has lost cuts, the receiver can be ahead instead.
+//! - After a fork, both can have credits that the other lacks.
+//!
+//! The same procedure handles all three. It follows the hash chain of parcels back from both ends
+//! until they meet.
 
 use crate::base::{Base, Named, Sources};
 use smt_consensus::routes::Routes;
@@ -13,15 +20,16 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Where the ends of the channels differ.
 #[derive(Default)]
 pub(crate) struct Differences {
-    /// The credits that a base state has sent and the next one has not consumed. Those between two
-    /// accounts are in their order.
+    /// The credits that the sender's base state has sent and the receiver's has not consumed.
+    /// Credits between the same two accounts keep their order.
     pub(crate) in_flight: Vec<Credit>,
-    /// The credits that a base state has consumed although the one before has not sent them.
+    /// The credits that the receiver's base state has consumed, although the sender's has not sent
+    /// them.
     pub(crate) early: Vec<Credit>,
-    /// The credits that a shard has certified after its base state.
+    /// The credits that a shard has sent in certified cuts after its base state.
     pub(crate) later: Vec<Credit>,
-    /// The channels whose parcels are missing, each with the money that was sent less the money
-    /// that was received.
+    /// The channels that cannot be compared because parcels are missing. Each has its source, its
+    /// destination, and the money sent minus the money received.
     pub(crate) unexplained: Vec<(ShardAddress, ShardAddress, i128)>,
 }
 
@@ -30,8 +38,8 @@ pub(crate) struct Differences {
 struct Parcels<'a>(BTreeMap<Digest, &'a Parcel>);
 
 impl Parcels<'_> {
-    /// Steps back from both points of a channel until they meet or a parcel is missing. Returns
-    /// where each has got to, with the credits that it has passed, the oldest first.
+    /// Walks back from two points of a channel until they meet or a parcel is missing. For each
+    /// point, returns where the walk stopped and the credits that it passed, oldest first.
     fn walk(&self, ends: [Channel; 2]) -> [(Channel, Vec<Credit>); 2] {
         let mut sides = ends.map(|end| (end, Vec::new()));
         loop {
@@ -80,7 +88,8 @@ pub(crate) fn compare(
             ));
         }
     }
-    // Of two credits on one route, the older one is further along.
+    // Deliver the credits with the fewest remaining hops first. Of two credits on one route, the
+    // older one is further along, so this keeps their order.
     in_flight.sort_by_key(|(hops, _)| *hops);
     differences.in_flight = in_flight.into_iter().map(|(_, credit)| credit).collect();
 
@@ -93,7 +102,8 @@ pub(crate) fn compare(
             .filter(|link| walked.insert(link.sent.chain))
         {
             let [sent, _] = ends.get(&(sources.shard, link.peer)).copied().unwrap_or_default();
-            // A header on the other side of a fork does not lead back to the base state.
+            // Use these credits only if their chain leads back to the base state. It does not if
+            // the header is on the other side of a fork.
             if let [(reached, credits), _] = parcels.walk([link.sent, sent])
                 && reached == sent
             {

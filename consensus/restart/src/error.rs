@@ -52,18 +52,18 @@ pub enum RestartError {
          amounts that add up to {missing}"
     )]
     Unsettled {
-        /// One line for each.
+        /// The discrepancies, one per line.
         discrepancies: String,
         /// The old supply less the sum of all balances.
         missing: i128,
     },
-    /// The balance of an account would be impossible.
+    /// An account's balance would be negative or too large.
     #[error("the account {0} would have a balance of {1}: correct restart.adjustments")]
     Balance(String, i128),
-    /// The new network differs from the old one in a way that is not possible.
+    /// The new network differs from the old one in a way that a restart does not allow.
     #[error("the new network cannot continue the old one: {0}")]
     Successor(String),
-    /// The gas does not fit at the new fee.
+    /// A gas balance would overflow at the new fee.
     #[error(transparent)]
     Gas(#[from] TooMuchGas),
     /// A ledger cannot be read or built.

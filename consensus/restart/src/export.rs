@@ -1,5 +1,5 @@
-//! An export: all that a stopped store knows and a restart needs. It holds no secret key, and
-//! nothing in it is trusted.
+//! An *export* is everything that a restart needs from one stopped store. It holds no secret key,
+//! and nothing in it is trusted.
 
 use crate::error::RestartError;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -16,32 +16,34 @@ use smt_types::vote::Vote;
 use smt_types::{Batch, Bounded, Canonical, Digest, Epoch, HandOver, ShardAddress, SnapshotHeader};
 use std::collections::BTreeSet;
 
-/// The bytes of delivered credits that an export usually keeps of each channel. They explain the
-/// money of a neighbour whose surviving store is behind, for about 100,000 payments.
+/// How many bytes of already delivered credits an export keeps per channel by default. This is
+/// enough for about 100,000 payments. If an adjacent shard can be recovered only at an older state,
+/// these credits explain the money that has moved since.
 pub const RECENT_CREDIT_BYTES: usize = 16 << 20;
 
-/// The number of earlier headers in an export. Two exports show a fork if they are no further
-/// apart.
+/// The number of earlier headers in an export. A fork between two exports is detected only if they
+/// are at most this many epochs apart.
 const EARLIER_HEADERS: usize = 4_096;
 
-/// The number of cuts whose batches are exported too. The receipt of such a payment can name a
-/// later epoch than that of its cut.
+/// The number of recent cuts whose batches are exported too. A payment's receipt can name a later
+/// epoch than the cut that includes the payment, so such a payment could look lost. With these
+/// batches, the restart's report can list it as already made.
 const RECENT_CUTS: u64 = 3;
 
-/// What one store knows about its shard's end.
+/// What one store knows about the last state of its shard.
 #[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
 pub struct Export {
-    /// The seat or follower whose store it was.
+    /// The replica or follower that the store belonged to.
     pub node: NodeId,
     /// The header of the newest cut, with the parts of its state. It may have fewer signatures than
     /// a quorum.
     pub opening: Opening,
     /// The decision of that cut; `None` at epoch 0.
     pub decision: Option<Decision>,
-    /// The newest report that the store's replica has signed. It shows that this is the store with
-    /// which a seat has voted.
+    /// The newest report that the store's replica has signed. It proves that the store belonged to
+    /// a voting member of the committee, and so holds that member's votes.
     pub report: Option<Report>,
-    /// The headers before it, the newest first.
+    /// The headers before the newest cut's, newest first.
     pub earlier: Vec<SnapshotHeader>,
     /// The hand-overs of all shards.
     pub hand_overs: Vec<HandOver>,
@@ -49,7 +51,7 @@ pub struct Export {
     pub batches: Vec<(Batch, Vec<Vote>)>,
     /// The entries of the log beyond the cut.
     pub entries: Vec<Entry>,
-    /// The newest quorum of prepare votes for an entry.
+    /// The newest quorum of prepare votes for a log entry.
     pub fixed: Option<LogCertificate>,
     /// The newest parcels of all channels, in both directions.
     pub parcels: Vec<Parcel>,
@@ -60,8 +62,8 @@ pub struct Export {
 }
 
 impl Export {
-    /// Reads the store of `node`. It keeps all credits that have not been delivered, and
-    /// `credit_bytes` of the others for each channel.
+    /// Reads an export from the store of `node`. For each channel, it keeps all undelivered credits
+    /// and about `credit_bytes` of the delivered ones.
     ///
     /// # Errors
     /// [`RestartError::Ledger`] or [`RestartError::Store`] if the store is damaged.
@@ -141,15 +143,15 @@ impl Export {
         })
     }
 
-    /// The header of its state.
+    /// Returns the header of the exported state.
     #[must_use]
     pub fn header(&self) -> &SnapshotHeader {
         &self.opening.certified.header
     }
 }
 
-/// The header of the newest cut, with a quorum's signatures if the store has them, and otherwise
-/// with its own.
+/// Returns the header of the newest cut. It has a quorum's signatures if the store has them, and
+/// otherwise only this replica's signature.
 fn newest_header(
     store: &dyn Reader,
     network: &Network,
@@ -172,7 +174,8 @@ fn newest_header(
     })
 }
 
-/// The batches that are still open, and those of the last cuts.
+/// Returns the batches that may still have payments outside any cut, and the batches of the most
+/// recent cuts, each with its votes.
 fn batches(store: &dyn Reader, epoch: Epoch) -> Vec<(Batch, Vec<Vote>)> {
     let live = stored::rows(store, Column::Live, &[], &[])
         .filter_map(|(key, _)| key.try_into().ok().map(Digest));
@@ -193,8 +196,8 @@ fn batches(store: &dyn Reader, epoch: Epoch) -> Vec<(Batch, Vec<Vote>)> {
     digests.iter().filter_map(with_votes).collect()
 }
 
-/// The parcels of a channel before credit number `end`, the newest first: all from number `first`
-/// on, and then about `bytes` more.
+/// Returns a channel's parcels before credit number `end`, newest first. They include all parcels
+/// back to credit number `first`, and about `bytes` of older ones.
 fn newest_parcels(
     store: &dyn Reader,
     column: Column,

@@ -1,5 +1,8 @@
 //! The last cut of the old network: one cut for all its shards together, which leaves nothing in
 //! flight.
+//!
+//! It starts from one *base state* per shard, chosen among the *exports* of the surviving stores. A
+//! *discrepancy* is money that the exports do not account for, and that the operators must settle.
 
 use crate::base::{self, Base, Sources};
 use crate::books::{Books, Claim};
@@ -25,31 +28,32 @@ const LISTED_MAX: usize = 20;
 /// What is left of the old network.
 #[derive(Clone, Copy)]
 pub struct Inputs<'a> {
-    /// Its genesis, which the caller has verified.
+    /// The old network's genesis, which the caller has verified.
     pub genesis: &'a Genesis,
     /// The hash of that genesis.
     pub genesis_hash: Digest,
-    /// The network that follows from it.
+    /// The network that the genesis defines.
     pub network: &'a Network,
     /// The exports, each with a name for errors. Neither the names nor the order change the result.
     pub exports: &'a [(String, Export)],
-    /// Receipts that users have handed in, each with a name too. They can bring back payments that
-    /// no store has.
+    /// The receipts that users have submitted, each with a name for errors. They can recover
+    /// payments that no store has.
     pub receipts: &'a [(String, Receipt)],
     /// Verifies all signatures.
     pub checker: &'a dyn Checker,
 }
 
-/// What the operators have decided about that which the exports leave open.
+/// The operators' decisions on the questions that the exports leave open.
 #[derive(Clone, Debug, Default)]
 pub struct Choices {
-    /// The digests of headers from which shards go on, although the exports leave doubt about them.
+    /// The digests of the headers that the operators have chosen to continue from. A choice is
+    /// needed for each shard whose exports cannot prove which header was its last.
     pub headers: Vec<Digest>,
-    /// The changes of balances that settle all discrepancies; `None` if the operators have not seen
-    /// any.
+    /// The balance changes that settle all discrepancies, or `None` if the operators have not
+    /// reviewed any yet.
     pub adjustments: Option<BTreeMap<Address, i64>>,
-    /// Whether the result is only a development copy. That takes the newest states, and leaves
-    /// discrepancies unsettled.
+    /// Whether the new network is only a copy for development. A copy continues from the newest
+    /// states even if final payments may be missing, and leaves discrepancies unsettled.
     pub is_copy: bool,
 }
 
@@ -69,13 +73,14 @@ pub struct LastCut {
     pub(crate) last_headers: Vec<LastHeader>,
     /// The highest rules that any shard has followed.
     pub(crate) rules: Rules,
-    /// The keys of all seats, at any time.
+    /// Every key that has ever held a seat in the old network.
     pub(crate) served: Vec<ReplicaKeys>,
 }
 
 impl LastCut {
-    /// Verifies and unites the exports, and executes the last cut. Cost: some microseconds for each
-    /// account and row of the network.
+    /// Verifies and merges the exports, and executes the last cut.
+    ///
+    /// Cost: a few microseconds for each account and row of the network.
     ///
     /// # Errors
     /// [`RestartError`] for invalid inputs, and for anything that the operators have to decide
@@ -126,8 +131,11 @@ impl LastCut {
         }
         cut.make_payments(&shards, later)?;
         waiting.append(&mut cut.books.brought);
-        waiting.retain(|credit| credit.is_reply() || !cut.books.is_refused(credit));
-        // The reply to a lost message must not pass for that to a new one with the same number.
+        waiting.retain(|credit| credit.is_reply() || !cut.books.reclaim_if_refused(credit));
+        // An object may have sent a message in a lost cut, and the receiver's state may still have
+        // it. The sender's state no longer knows that the message's number is used, so skip that
+        // number. Otherwise the reply could be mistaken for the reply to a new message with the
+        // same number.
         let is_between_objects = |credit: &&Credit| {
             credit.payer.is_object() && credit.payee.is_object() && !credit.is_reply()
         };
@@ -189,8 +197,8 @@ impl Cut<'_> {
         Ok(stopped)
     }
 
-    /// Makes the payments of keys that votes, receipts and other shards' credits prove. `later` has
-    /// the credits of lost cuts.
+    /// Makes the keys' payments for which there is evidence: a quorum of votes, a receipt, or a
+    /// credit in another shard. `later` has the credits that were sent in lost cuts.
     fn make_payments(
         &mut self,
         shards: &[(Sources<'_>, Base<'_>)],
@@ -296,8 +304,10 @@ impl Cut<'_> {
             self.report.adjustments.insert(address.to_bech32(hrp), amount.to_string());
             adjusted = adjusted.saturating_add((*amount).into());
         }
-        let is_unseen = choices.adjustments.is_none() && !self.report.discrepancies.is_empty();
-        if (is_unseen || adjusted != missing) && !choices.is_copy {
+        let needs_review = choices.adjustments.is_none() && !self.report.discrepancies.is_empty();
+        let restores_supply = adjusted == missing;
+        let is_settled = restores_supply && !needs_review;
+        if !is_settled && !choices.is_copy {
             return Err(RestartError::Unsettled {
                 discrepancies: list(&self.report.discrepancies),
                 missing,

@@ -1,17 +1,16 @@
-//! A new genesis that continues an old network: the way out for a dead or forked shard, and the way
-//! to grow.
+//! Builds a new genesis that continues an old network. This is how a network recovers from a dead
+//! or forked shard, and how it grows.
 //!
 //! ```text
-//! stores ──► exports ──► one base state a shard ──► the last cut ──► one start state for each new shard
-//!            `export`    `base`                     `last_cut`       `start`
+//! stores ──► exports ──► one base state per shard ──► the last cut ──► one start state per new shard
+//!            `export`    `base`                       `last_cut`       `start`
 //! ```
 //!
-//! The result depends only on the content of the exports, so everybody can repeat the step and
-//! compare the genesis hash. The step never makes or drops money in silence: the [`Report`] lists
-//! what does not add up, and the operators have to settle that. `docs/internals/restart.md` has the
-//! rules.
+//! The result depends only on the content of the exports, so anyone can repeat the computation and
+//! compare the genesis hash. Money is never created or dropped silently: the [`Report`] lists what
+//! does not add up, and the operators have to settle it. `docs/internals/restart.md` has the rules.
 //!
-//! It uses no clock, disk or network, and keeps the state of all shards in memory.
+//! The crate uses no clock, disk or network, and keeps the state of all shards in memory.
 
 mod base;
 mod books;

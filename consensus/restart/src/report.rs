@@ -1,7 +1,7 @@
-//! The report of a restart, `restart.json`: what the last cut has done, and what is lost. The new
-//! genesis has its hash.
+//! The report of a restart, `restart.json`. It lists what the old network's last cut has done, and
+//! what is lost. The new genesis contains the report's hash.
 //!
-//! Addresses have the old network's prefix. Amounts are decimal texts, as in JSON-RPC.
+//! Addresses have the old network's prefix. Amounts are decimal strings, as in JSON-RPC.
 
 use serde::{Deserialize, Serialize};
 use smt_types::Digest;
@@ -18,24 +18,28 @@ pub struct Report {
     pub shards: Vec<ShardEnd>,
     /// The number of credits that were on their way between shards, and have been delivered.
     pub delivered: usize,
-    /// The payments after the last headers that have been made.
+    /// The payments that the last cut has made on top of the shards' last headers.
     pub payments: Vec<Transfer>,
-    /// The ids of the newest certified payments whose seqs the last headers had passed already. The
-    /// receipt of such a payment can name a later epoch than that of its cut.
+    /// The ids of recent certified payments that the last cut has not made, because their seqs were
+    /// already used in the shards' last headers.
+    ///
+    /// A payment's receipt can name a later epoch than the cut that includes it. Without this list,
+    /// such a payment could appear to be lost.
     pub settled: BTreeSet<String>,
     /// The payments that were certified or final, and have not been made.
     pub left_out: Vec<LeftOut>,
-    /// Final payments of a forked shard, whose seqs the chosen side has passed. Only that side's
-    /// archive shows whether with these payments.
+    /// The final payments of a forked shard whose seqs are already used on the side of the fork
+    /// that the operators chose. These very payments may have used the seqs there, or conflicting
+    /// ones may have. Only that side's archive can tell.
     pub uncertain: Vec<Transfer>,
-    /// The seqs whose payments are lost, and which were passed because a later payment had been
-    /// credited.
+    /// The seqs whose payments are lost. They were skipped because a later payment of the same
+    /// payer had already been credited.
     pub skipped: Vec<Skipped>,
-    /// The ids of the operations after the last headers that have run.
+    /// The ids of the operations that the last cut has run on top of the shards' last headers.
     pub operations: Vec<String>,
     /// The money that the exports do not explain.
     pub discrepancies: Vec<Discrepancy>,
-    /// The changes of balances with which the operators have settled that.
+    /// The balance changes with which the operators have settled the discrepancies, by address.
     pub adjustments: BTreeMap<String, String>,
 }
 
@@ -44,20 +48,20 @@ pub struct Report {
 pub struct ShardEnd {
     /// The shard.
     pub shard: String,
-    /// The epoch of its last header.
+    /// The epoch of the shard's last header.
     pub epoch: u64,
     /// The digest of that header.
     pub header: String,
     /// The seats whose own stores were exported.
     pub seats: BTreeSet<u8>,
-    /// Why something that was final may be missing. It is `None` if nothing is.
+    /// The reason why final payments or operations may be missing, or `None` if none can be.
     pub doubt: Option<String>,
 }
 
 /// A payment.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Transfer {
-    /// Its id on the old network.
+    /// The payment's id on the old network.
     pub id: String,
     /// The payer's address.
     pub payer: String,
@@ -65,7 +69,7 @@ pub struct Transfer {
     pub seq: u64,
     /// The payee's address.
     pub payee: String,
-    /// Base units.
+    /// The amount in base units.
     pub amount: String,
 }
 
@@ -83,13 +87,13 @@ pub struct LeftOut {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Reason {
-    /// Its payer cannot cover it.
+    /// The payer's balance does not cover the payment.
     Unfunded,
-    /// An earlier payment of its payer has not been made.
+    /// An earlier payment of the same payer has not been made.
     EarlierMissing,
-    /// Another payment with its seq is certified too.
+    /// Another payment with the same seq is certified too.
     Contested,
-    /// Another payment has taken its seq, or the seq was skipped.
+    /// Another payment has used the seq, or the seq was skipped.
     SeqTaken,
 }
 
@@ -98,16 +102,16 @@ pub enum Reason {
 pub struct Skipped {
     /// The payer's address.
     pub payer: String,
-    /// The first of the seqs.
+    /// The first skipped seq.
     pub first: u64,
-    /// The last of them.
+    /// The last skipped seq.
     pub last: u64,
 }
 
 /// Money that the exports do not explain.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Discrepancy {
-    /// The base units that are in no account. It is negative for money that is there twice.
+    /// The base units that are in no account. The number is negative for money that exists twice.
     pub missing: String,
     /// What has happened.
     pub text: String,

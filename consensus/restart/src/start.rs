@@ -1,4 +1,4 @@
-//! From the last cut of the old network to the start states of the new one.
+//! Derives the new network's genesis and start states from the last cut of the old network.
 
 use crate::error::RestartError;
 use crate::last_cut::LastCut;
@@ -9,9 +9,12 @@ use smt_types::genesis::{Ancestor, Predecessor};
 use smt_types::{Address, Amount, Bounded, Genesis, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How many positions of the log a restart skips. An object's address follows from an ordinal, and
-/// lost entries may have used ordinals beyond those of any export. So without a gap, a stranger
-/// could create an object at an address that somebody still pays.
+/// The number of log positions that a restart skips.
+///
+/// An object's address is derived from the ordinal of the operation that created it. Log entries
+/// that were lost in the restart may have created objects, and users may still send money to those
+/// addresses. If the new network reused their ordinals, a stranger could create an object at such
+/// an address and collect the money.
 pub const POSITION_GAP: u64 = 1 << 32;
 
 fn refused(why: impl Into<String>) -> RestartError {
@@ -25,9 +28,11 @@ impl LastCut {
         &self.genesis
     }
 
-    /// Makes `genesis` continue the old network, and returns it with the start state of each shard.
-    /// The caller then chooses its number. The accounts that it lists are added to the old ones,
-    /// which only a development copy may do.
+    /// Turns `genesis` into a continuation of the old network, and returns it with the start state
+    /// of each shard. The caller chooses the network's number afterwards.
+    ///
+    /// Any balances that `genesis` lists are added to the old ones, which only a development copy
+    /// may do.
     ///
     /// # Errors
     /// [`RestartError::Successor`] if the new network cannot take the state over.
@@ -87,7 +92,8 @@ impl LastCut {
         Ok((genesis, states))
     }
 
-    /// Refuses the changes that would make money, lock it, or give away what users rely on.
+    /// Refuses a new genesis that would create money, lock money, or drop a guarantee that users
+    /// rely on.
     fn check_successor(&self, new: &Genesis) -> Result<(), RestartError> {
         let old = &self.genesis;
         if new.level < old.level {
@@ -120,10 +126,9 @@ impl LastCut {
                 "the users of a closed network rely on its privacy, so set `closed = true`",
             ));
         }
-        if old.pool.is_some()
-            && (new.is_closed()
-                || new.pool.as_ref().is_some_and(|pool| Some(pool) != old.pool.as_ref()))
-        {
+        let changes_pool_key =
+            new.pool.as_ref().is_some_and(|pool| Some(pool) != old.pool.as_ref());
+        if old.pool.is_some() && (new.is_closed() || changes_pool_key) {
             return Err(refused(
                 "the notes in the shielded pool need an open network and the old key, so remove \
                  `closed` and `pool_key`",
@@ -156,7 +161,8 @@ fn change(
     Ok(())
 }
 
-/// Checks that the objects of a new shard fit its limits, and that its books are right.
+/// Checks that the objects of a new shard fit its storage limit, and that their accounting is
+/// consistent.
 fn check_start(
     shard: ShardAddress,
     ledger: &ShardLedger,

@@ -1,4 +1,6 @@
-//! What a shard had certified and ordered beyond its base state, united from all its exports.
+//! Recovers the payments and log entries that a shard had certified or ordered after its *base
+//! state*, the state from which a restart continues it. The exports of all the shard's stores are
+//! merged for this.
 
 use crate::base::{Base, Sources};
 use smt_types::log::{Entry, Item};
@@ -8,7 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 impl Sources<'_> {
     /// The payments for which a quorum has voted. Many of them are in the base state already.
     pub(crate) fn certified(&self, base: &Base<'_>) -> Vec<&Payment> {
-        // The certificates of a committee are void once it has closed.
+        // The certificates of a committee stop counting once it has been replaced. So consider only
+        // the committee in office right after the base state, and later ones.
         let open = self.succession.at(Epoch(base.last.epoch.0.saturating_add(1))).since();
         let committee_of = |batch: &Batch| {
             let mut committees =
@@ -48,9 +51,9 @@ impl Sources<'_> {
         payments
     }
 
-    /// The entries that continue the log of the base state and are *fixed*: no other entry can have
-    /// become final in their place. That includes all final ones. The list ends before an entry
-    /// that needs a cut which no export has.
+    /// Returns the entries that continue the base state's log and are *fixed*, which means that no
+    /// other entry can have become final in their place. All final entries are fixed. The list ends
+    /// before any entry that depends on a cut after the base state.
     pub(crate) fn fixed_entries(&self, base: &Base<'_>) -> Vec<&Entry> {
         let head =
             base.export.decision.as_ref().map(|decision| decision.value.log).unwrap_or_default();
@@ -76,8 +79,8 @@ impl Sources<'_> {
         let entries: BTreeMap<Digest, &Entry> =
             signed.map(|entry| (entry.signed.header.digest(), entry)).collect();
 
-        // The sequencer's signature fixes an entry in a triad. A larger committee needs a quorum of
-        // prepare votes for it or for a later one.
+        // In a triad (a committee of three), the sequencer's signature is enough to fix an entry. A
+        // larger committee needs a quorum of prepare votes for that entry or a later one.
         let mut fixed: BTreeSet<Digest> =
             entries.keys().copied().filter(|_| committee.liars() == 0).collect();
         let proofs = self.exports.iter().filter_map(|(_, export)| export.fixed.as_ref());

@@ -3,8 +3,8 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
 
-/// An amount in base units. Has no `+` or `-`: a sum that does not fit is an error at the place
-/// where it happens.
+/// An amount of money in base units. The type has no `+` or `-`, so that callers must handle an
+/// overflow where it happens.
 #[derive(
     Clone,
     Copy,
@@ -21,7 +21,7 @@ use std::fmt;
 pub struct Amount(pub u64);
 
 impl Amount {
-    /// Nothing.
+    /// The amount 0.
     pub const ZERO: Amount = Amount(0);
 
     /// The sum, or `None` if it does not fit 64 bits.

@@ -1,4 +1,7 @@
-//! Batches: the unit of work. A gateway groups payments under one signed header.
+//! Batches of payments, and the Merkle tree over a batch.
+//!
+//! A *gateway* is the replica that receives payments from clients. It groups them under one signed
+//! header, and the committee votes on the batch as a whole.
 
 use crate::codec::Bounded;
 use crate::hash::{self, Digest, Domain};
@@ -6,14 +9,14 @@ use crate::payment::SignedPayment;
 use crate::{BatchNumber, DenseTime, Lamport, NetworkId, ReplicaIndex, ShardAddress, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// Most payments in a batch.
+/// The greatest number of payments in a batch.
 pub const MAX_BATCH_PAYMENTS: u16 = 1024;
 
-/// Longest Merkle path in a batch tree.
+/// The greatest number of siblings in a path of a batch tree.
 pub const MAX_BATCH_PATH: usize = 10;
 
-/// What a gateway signs. Numbers have no gaps; two headers of one gateway with one number are
-/// evidence.
+/// The part of a batch that its gateway signs. A gateway numbers its batches without gaps, and two
+/// different headers with the same number are evidence of its misbehaviour.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct BatchHeader {
     /// The network.
@@ -32,7 +35,8 @@ pub struct BatchHeader {
     pub count: u16,
     /// Lamport stamp.
     pub lamport: Lamport,
-    /// Dense stamp; item i of the batch is stamped (lamport, dense, i).
+    /// The batch's hybrid logical timestamp. The payment at index i has the stamp (lamport, dense,
+    /// i).
     pub dense: DenseTime,
 }
 
@@ -56,7 +60,7 @@ pub struct Batch {
 }
 
 impl Batch {
-    /// Count and root of the header are those of the payments.
+    /// Whether the batch is not empty, and the header's count and root match its payments.
     #[must_use]
     pub fn is_consistent(&self) -> bool {
         !self.payments.is_empty()
@@ -66,8 +70,9 @@ impl Batch {
     }
 }
 
-/// Root of the binary tree over `leaves`: neighbours are paired level by level, an odd last one
-/// moves up unchanged. The count is part of the signed header, which makes the shape unambiguous.
+/// Computes the root of the binary Merkle tree over `leaves`. Neighbours are paired level by level,
+/// and an unpaired last node moves up unchanged. The signed header includes the number of leaves,
+/// which makes the tree's shape unambiguous.
 #[must_use]
 pub fn root(leaves: &[Digest]) -> Digest {
     let mut level = leaves.to_vec();
@@ -92,15 +97,17 @@ fn node(left: &Digest, right: &Digest) -> Digest {
     Digest(*hasher.finalize().as_bytes())
 }
 
-/// A batch's tree, kept whole: many paths for the hashes of one.
+/// A batch's Merkle tree with all its levels, so that many paths can be read from it without
+/// hashing again.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BatchTree {
-    /// Leaves first, the root last.
+    /// The levels of the tree, from the leaves to the root.
     levels: Vec<Vec<Digest>>,
 }
 
 impl BatchTree {
-    /// The tree over `leaves`; `None` for more leaves than a batch has.
+    /// Builds the tree over `leaves`. Returns `None` if there are more leaves than a batch may
+    /// have.
     #[must_use]
     pub fn of(leaves: Vec<Digest>) -> Option<BatchTree> {
         if leaves.len() > usize::from(MAX_BATCH_PAYMENTS) {
@@ -113,7 +120,7 @@ impl BatchTree {
         Some(BatchTree { levels })
     }
 
-    /// The path of leaf `index`; `None` beyond the end.
+    /// Returns the path of leaf `index`, or `None` if there is no such leaf.
     #[must_use]
     pub fn path(&self, index: u16) -> Option<BatchPath> {
         let mut position = usize::from(index);
@@ -127,8 +134,8 @@ impl BatchTree {
     }
 }
 
-/// Siblings from a leaf to the root, leaf side first; levels where the node has no sibling are left
-/// out.
+/// A Merkle path in a batch tree: the siblings from the leaf up to the root. Levels at which the
+/// node has no sibling are left out.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct BatchPath {
     /// Index of the leaf.
@@ -138,15 +145,15 @@ pub struct BatchPath {
 }
 
 impl BatchPath {
-    /// The path of leaf `index`; `None` beyond the end or for more leaves than a batch has. Cost:
-    /// the whole tree.
+    /// Builds the whole tree over `leaves` and returns the path of leaf `index`. Returns `None` if
+    /// there is no such leaf, or if there are more leaves than a batch may have.
     #[must_use]
     pub fn of(leaves: &[Digest], index: u16) -> Option<BatchPath> {
         BatchTree::of(leaves.to_vec())?.path(index)
     }
 
-    /// The root that `leaf` has under this path in a tree of `count` leaves; `None` if the path has
-    /// not exactly the length the shape asks for.
+    /// Computes the root that `leaf` has under this path in a tree of `count` leaves. Returns
+    /// `None` if the index or the number of siblings does not fit such a tree.
     #[must_use]
     pub fn root(&self, leaf: Digest, count: u16) -> Option<Digest> {
         if self.index >= count {

@@ -1,12 +1,13 @@
-//! [`Bitmap`]: which payments of a batch, one bit each.
+//! [`Bitmap`] selects payments of a batch, with one bit per payment.
 
 use crate::codec::invalid;
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io::{Read, Result, Write};
 
-/// A fixed number of bits, index 0 first. Encoded as the count (u16) and ⌈count / 8⌉ bytes, bit i
-/// in byte i / 8 at position i mod 8; spare bits are zero and anything else is refused, so equal
-/// sets have equal bytes.
+/// A fixed number of bits.
+///
+/// The encoding is the count (u16), followed by ⌈count / 8⌉ bytes, with bit i in byte i / 8 at
+/// position i mod 8. Decoding refuses spare bits that are not zero, so equal sets have equal bytes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Bitmap {
     count: u16,
@@ -14,13 +15,13 @@ pub struct Bitmap {
 }
 
 impl Bitmap {
-    /// All zero.
+    /// Creates a bitmap of `count` bits, none of them set.
     #[must_use]
     pub fn zeros(count: u16) -> Bitmap {
         Bitmap { count, bytes: vec![0; usize::from(count).div_ceil(8)] }
     }
 
-    /// Bit i of the result is `bit(i)`.
+    /// Creates a bitmap of `count` bits, in which bit i is `bit(i)`.
     #[must_use]
     pub fn from_fn(count: u16, mut bit: impl FnMut(u16) -> bool) -> Bitmap {
         let mut map = Bitmap::zeros(count);
@@ -38,7 +39,7 @@ impl Bitmap {
         self.count
     }
 
-    /// Bit `index`; false beyond the end.
+    /// Whether bit `index` is set. An index beyond the end counts as not set.
     #[must_use]
     #[inline]
     pub fn get(&self, index: u16) -> bool {
@@ -49,7 +50,7 @@ impl Bitmap {
                 .is_some_and(|byte| byte >> (index % 8) & 1 == 1)
     }
 
-    /// Sets bit `index`; beyond the end nothing happens.
+    /// Sets bit `index`. An index beyond the end is ignored.
     #[inline]
     pub fn set(&mut self, index: u16) {
         if index < self.count
@@ -59,7 +60,7 @@ impl Bitmap {
         }
     }
 
-    /// Clears bit `index`; beyond the end nothing happens.
+    /// Clears bit `index`. An index beyond the end is ignored.
     pub fn clear(&mut self, index: u16) {
         if index < self.count
             && let Some(byte) = self.bytes.get_mut(usize::from(index / 8))
@@ -68,8 +69,8 @@ impl Bitmap {
         }
     }
 
-    /// Sets every bit that `other` has; counts must agree, otherwise nothing happens and false is
-    /// returned.
+    /// Sets every bit that is set in `other`. If the lengths differ, changes nothing and returns
+    /// `false`.
     pub fn join(&mut self, other: &Bitmap) -> bool {
         if self.count != other.count {
             return false;
@@ -80,10 +81,12 @@ impl Bitmap {
         true
     }
 
-    /// The bits set in at least `quorum` of `maps`; maps of another count have no say.
+    /// Returns the bits that are set in at least `quorum` of `maps`. Maps whose length is not
+    /// `count` are ignored.
     ///
-    /// Cost: one pass over the bytes of each map, whatever the number of bits: the counts of eight
-    /// positions are kept as five bit planes, enough for 31 maps.
+    /// This takes one pass over the bytes of each map, however many bits are set. The eight
+    /// positions of a byte are counted together, in five bytes called *planes*: plane k holds bit k
+    /// of all eight counts. Five bits are enough to count 31 maps.
     #[must_use]
     pub fn at_least<'a>(
         count: u16,
@@ -100,7 +103,8 @@ impl Bitmap {
             }
         }
         let enough = |plane: &[u8; 5]| {
-            // Compares the eight counts with the quorum, highest digit first.
+            // Compare all eight tallies with the quorum at once, starting at the most significant
+            // bit.
             let (mut above, mut equal) = (0u8, 0xffu8);
             for (position, digit) in plane.iter().enumerate().rev() {
                 if quorum >> position & 1 == 1 {
@@ -123,8 +127,8 @@ impl Bitmap {
         Bitmap { count, bytes }
     }
 
-    /// The bits set here and not in `other`; those of a map of another count are all taken as
-    /// unset.
+    /// Returns the bits that are set in `self` but not in `other`. If the lengths differ, `other`
+    /// counts as empty.
     #[must_use]
     pub fn without(&self, other: &Bitmap) -> Bitmap {
         if self.count != other.count {
@@ -134,7 +138,7 @@ impl Bitmap {
         Bitmap { count: self.count, bytes }
     }
 
-    /// The bits set in both; none if the counts differ.
+    /// Returns the bits that are set in both bitmaps, or none if the lengths differ.
     #[must_use]
     pub fn both(&self, other: &Bitmap) -> Bitmap {
         if self.count != other.count {
@@ -144,7 +148,7 @@ impl Bitmap {
         Bitmap { count: self.count, bytes }
     }
 
-    /// Every set bit here is set in `other` (and the counts agree).
+    /// Whether the lengths are equal and every bit that is set in `self` is also set in `other`.
     #[must_use]
     pub fn is_subset(&self, other: &Bitmap) -> bool {
         self.count == other.count && self.bytes.iter().zip(&other.bytes).all(|(a, b)| a & !b == 0)
@@ -156,7 +160,7 @@ impl Bitmap {
         self.bytes.iter().map(|byte| byte.count_ones()).sum()
     }
 
-    /// No bit is set.
+    /// Whether no bit is set.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.bytes.iter().all(|byte| *byte == 0)
@@ -168,7 +172,7 @@ impl Bitmap {
         self.ones() == u32::from(self.count())
     }
 
-    /// The set bits, ascending.
+    /// Iterates over the indices of the set bits, in ascending order.
     pub fn iter(&self) -> impl Iterator<Item = u16> + '_ {
         let bits = self.bytes.iter().zip(0u16..).filter(|(byte, _)| **byte != 0);
         bits.flat_map(|(byte, position)| {

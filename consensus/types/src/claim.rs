@@ -1,8 +1,18 @@
-//! What a proof says about a triangle of shards.
+//! Claims: the statements that recursive proofs make about a triangle of shards.
 //!
-//! A claim is about the triangle *since genesis*: each header under its root is signed by a
-//! committee that descends from the headers under its origin, and the sums are those of these
-//! headers. So provers share no state, and a triangle that has not changed keeps its proof.
+//! A *triangle* is three shards, or three smaller triangles. The circuit `Step` proves a small
+//! triangle from its shards' headers, and `Join` combines the proofs of three sibling triangles.
+//! *Flows* are the totals of money that a triangle has sent to and received from the rest of the
+//! network.
+//!
+//! A claim has two Merkle roots: `origin` over the triangle's headers at genesis, and `root` over
+//! its current headers. It states two things:
+//!
+//! - Each current header is signed by a committee that descends from its shard's genesis committee.
+//! - The claim's sums, such as its money and flows, are those of the current headers.
+//!
+//! Every claim thus covers the whole history *since genesis*. So provers need not share any state,
+//! and a proof stays valid for as long as its triangle does not change.
 //!
 //! A proof has one public input, [`Claim::hash`]:
 //!
@@ -10,8 +20,9 @@
 //! Poseidon("smt claim", keys, origin, root, PoseidonMany(balanced, money, oldest time, sum of epochs, flows))
 //! ```
 //!
-//! The origin fixes the triangle's place, its height and its network. [`Claim::of_headers`]
-//! computes the sums of the circuit `Step`, and [`Claim::join`] those of `Join`.
+//! The origin also determines the triangle's place, its height and its network.
+//! [`Claim::of_headers`] computes the same sums as the circuit `Step`, and [`Claim::join`] the same
+//! as `Join`.
 
 mod tiling;
 
@@ -31,21 +42,25 @@ pub const PROOF_BYTES: usize = 128;
 /// "smt claim" as a number.
 const TAG: u128 = u128::from_be_bytes(*b"\0\0\0\0\0\0\0smt claim");
 
-/// The state of a triangle. Its 489 bytes are the fields in this order.
+/// The state of a triangle, as a proof attests it. The encoding is the fields in this order, 489
+/// bytes in all.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Claim {
-    /// Root over the triangle's headers at genesis, without padding.
+    /// The Merkle root over the triangle's headers at genesis. It leaves out the dummy leaves with
+    /// which a circuit pads a small network.
     pub origin: Field,
-    /// Root over its headers now, without padding.
+    /// The Merkle root over the triangle's current headers, also without dummy leaves.
     pub root: Field,
-    /// Whether the sums inside the triangle were checked. If not, the proof only serves as the
-    /// predecessor of another `Step`.
+    /// Whether the circuit has checked that no part of the triangle has received more than its
+    /// siblings have sent to it. If not, the proof's only use is that a later `Step` can continue
+    /// from it.
     pub balanced: bool,
     /// The balances in the triangle, and the money in flight between its shards.
     pub money: u128,
     /// Time of the oldest header, microseconds since the Unix epoch; 0 at genesis.
     pub oldest_us: u64,
-    /// Sum of the headers' epochs. It orders the proofs of a triangle.
+    /// The sum of the headers' epochs. Of two proofs for one triangle, the one with the higher sum
+    /// is newer.
     pub epochs: u128,
     /// Money exchanged with the rest of the network.
     pub flows: Flows<JOIN_LEVELS_MAX>,
@@ -54,39 +69,41 @@ pub struct Claim {
 /// A claim with its proof.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct TriangleProof {
-    /// The triangle. The proof binds it only through the claim's origin, which a reader must
-    /// compare with genesis.
+    /// The triangle that the proof is about. The proof does not cover this field, so a verifier
+    /// must check that the claim's origin is this triangle's root at genesis.
     pub triangle: ShardAddress,
     /// What is proven.
     pub claim: Claim,
-    /// A, B and C. Anybody can turn them into other valid bytes, so they identify nothing.
+    /// The Groth16 points A, B and C. Anybody can turn a proof into other valid bytes, so the bytes
+    /// must not be used as an identifier.
     pub proof: [u8; PROOF_BYTES],
 }
 
-/// Why headers or claims do not add up to a claim.
+/// Why headers or claims cannot be combined into a claim.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ClaimError {
     /// The headers are not those of one `Step`.
     #[error("the headers are not those of one triangle's shards, in order")]
     Shards,
-    /// The cut has the receiver's header, and too old a header of the sender. Or a committee has
-    /// made money.
+    /// A receiver has counted money that its sender has not sent. Either the cut pairs the
+    /// receiver's header with too old a header of the sender, or a committee has created money.
     #[error("a triangle has received more from its sibling than the sibling has sent")]
     Early,
-    /// A part of a `Join` was proven without its sums.
+    /// One of the claims to join was proven without checking its sums.
     #[error("a proof whose sums are unchecked cannot be joined")]
     Unbalanced,
-    /// Only false headers lead to this: all money fits into 64 bits.
+    /// A sum overflowed. Only false headers can cause this, because all money fits into 64 bits.
     #[error("a sum exceeds 128 bits")]
     Overflow,
 }
 
 impl Claim {
-    /// The claim of a `Step` that ends in these headers. Signatures are not checked.
+    /// Computes the claim of a `Step` whose newest headers are `headers`, without verifying their
+    /// signatures.
     ///
     /// # Errors
-    /// [`ClaimError`]; [`ClaimError::Early`] only if `balanced`.
+    /// Any [`ClaimError`], but [`ClaimError::Early`] only if `balanced` is set.
     pub fn of_headers(
         tiling: Tiling,
         origin: Field,
@@ -114,10 +131,10 @@ impl Claim {
         Ok(sums.into_claim(origin, root, balanced))
     }
 
-    /// The claim of a `Join` of three siblings, in order.
+    /// Computes the claim of a `Join` of three sibling triangles, given in order.
     ///
     /// # Errors
-    /// [`ClaimError`].
+    /// A [`ClaimError`] if a child is not balanced, or if the sums do not match or overflow.
     pub fn join(children: [&Claim; 3]) -> Result<Claim, ClaimError> {
         if !children.iter().all(|child| child.balanced) {
             return Err(ClaimError::Unbalanced);
@@ -127,7 +144,8 @@ impl Claim {
         Ok(Sums::join(&children.map(Sums::of_claim), true)?.into_claim(origin, root, true))
     }
 
-    /// Whether the triangle has exchanged with the rest of the network what `outside` says.
+    /// Whether the triangle's flows with the rest of the network equal those in the clock
+    /// `outside`.
     #[must_use]
     pub fn has_flows(&self, outside: &SierpinskiClock) -> bool {
         outside.levels.len() <= JOIN_LEVELS_MAX && self.flows == outside.flows()
@@ -144,8 +162,9 @@ impl Claim {
         self.balanced && accounted.is_some() && accounted == acquired
     }
 
-    /// Whether a light client accepts it for the network that began with this root and supply: no
-    /// money was made or lost, and none was exchanged with the outside.
+    /// Whether a light client accepts this claim as covering the whole network that began with
+    /// `genesis_root` and `supply`. No money may have been created or lost, and none exchanged with
+    /// anything outside the triangle.
     #[must_use]
     pub fn is_global(&self, genesis_root: &Field, supply: Amount) -> bool {
         self.origin == *genesis_root
@@ -161,7 +180,8 @@ impl Claim {
         poseidon_many(&[&sums[..], &flow_fields(&self.flows)].concat())
     }
 
-    /// The public input of its proof. `keys`: the hash of the network's two verifying keys.
+    /// Returns the public input of this claim's proof. `keys` is the hash of the network's two
+    /// verifying keys.
     #[must_use]
     pub fn hash(&self, tiling: Tiling, keys: &Field) -> Field {
         let [origin, root] = [self.origin, self.root].map(|root| tiling.padded(root));
@@ -201,8 +221,14 @@ impl Sums {
         Claim { origin, root, balanced, money, oldest_us, epochs, flows: resized(&flows) }
     }
 
-    /// The flows of the nearest level end here, and the others move one level down. Unless
-    /// `balanced`, nothing counts as received.
+    /// Combines the sums of three sibling triangles into those of their parent.
+    ///
+    /// Flows between the siblings are internal to the parent. Money that one has sent and another
+    /// has not yet received is in flight, and is added to the parent's money. If `balanced` is
+    /// false, nothing counts as received between the siblings.
+    ///
+    /// The flows of all higher levels are summed. Levels are indexed from the triangle outwards, so
+    /// level i + 1 of a sibling is level i of the parent.
     fn join(parts: &[Sums; 3], balanced: bool) -> Result<Sums, ClaimError> {
         let mut all = Sums { money: 0, oldest_us: u64::MAX, epochs: 0, flows: Default::default() };
         for part in parts {

@@ -1,29 +1,36 @@
-//! Three clocks: Lamport time, the dense timestamp, and the Sierpinski vector clock.
+//! The protocol's three logical clocks.
+//!
+//! - *Lamport time* orders causally related events.
+//! - The *dense timestamp* is a hybrid logical clock, whose values are unique in the network.
+//! - The *Sierpinski vector clock* counts the money that a shard has exchanged with the rest of the
+//!   network. Shards form a ternary tree, whose subtrees are called *triangles*, and the clock has
+//!   one entry per sibling triangle at each level, instead of one per shard.
 //!
 //! None of them reads a wall clock: the caller passes microseconds since the Unix epoch. The bounds
-//! below keep a faulty replica from pushing the clocks of others to their end.
+//! below keep a faulty replica from pushing other replicas' clocks to their maximum.
 
 use crate::ShardAddress;
 use crate::codec::invalid;
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io::Read;
 
-/// How far ahead of the wall clock a stamp may be and still be accepted, and how far the clocks of
-/// two replicas may differ, in microseconds.
+/// The tolerated clock error, in microseconds. A stamp may be this far ahead of the wall clock and
+/// still be accepted, and the clocks of two replicas may differ by this much.
 pub const MAX_DRIFT_US: u64 = 5_000_000;
 
-/// The latest time of a dense timestamp, in microseconds: the year 294,000 or so. Above it there is
-/// room to count further.
+/// The greatest time in a dense timestamp, in microseconds: about the year 294,000. It is half the
+/// range of a `u64`, so that a clock can still count beyond it.
 pub const MAX_TIME_US: u64 = u64::MAX >> 1;
 
-/// Why a clock did not move.
+/// Why a clock could not advance.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ClockError {
-    /// A Lamport clock at its end.
+    /// The Lamport clock has reached its maximum.
     #[error("Lamport clock is at its end")]
     LamportEnd,
-    /// Vector clocks of different heights, or of no common triangle.
+    /// The vector clock and the shards have different numbers of levels, or the clock has no entry
+    /// for the other shard.
     #[error("vector clocks of {own} and {other} levels do not fit")]
     Levels {
         /// Levels of the clock to change.
@@ -36,7 +43,7 @@ pub enum ClockError {
     ValueEnd,
 }
 
-/// Lamport time: a → b implies L(a) < L(b).
+/// Lamport time. If event a happens before event b, then L(a) < L(b).
 #[derive(
     Clone,
     Copy,
@@ -62,8 +69,8 @@ impl Lamport {
     }
 }
 
-/// D, the dense timestamp: unique over the network, totally ordered (field by field), and
-/// consistent with causality.
+/// A dense timestamp, which the specification calls D. It is unique in the network, totally ordered
+/// (field by field), and consistent with causality.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, BorshSerialize)]
 pub struct DenseTime {
     /// Hybrid time, microseconds since the Unix epoch; at most [`MAX_TIME_US`].
@@ -72,12 +79,12 @@ pub struct DenseTime {
     pub shard: u32,
     /// The stamping replica's index in its committee.
     pub replica: u8,
-    /// Tells apart what one replica stamps in one microsecond.
+    /// Distinguishes the timestamps that one replica makes in the same microsecond.
     pub counter: u32,
 }
 
 impl DenseTime {
-    /// Below everything stamped.
+    /// A timestamp that is lower than any that a clock produces.
     pub const ZERO: DenseTime = DenseTime { time_us: 0, shard: 0, replica: 0, counter: 0 };
 }
 
@@ -94,11 +101,14 @@ impl BorshDeserialize for DenseTime {
     }
 }
 
-/// Makes dense timestamps (a hybrid logical clock: Kulkarni et al. 2014).
+/// A hybrid logical clock (Kulkarni et al. 2014), which produces dense timestamps.
 ///
-/// Keeps the highest timestamp that it has made or resumed from, and stamps above it: at the wall
-/// clock if that is higher, else at the same microsecond with the next counter, else (if a replica
-/// that sorts above us stamped that microsecond) at the next one.
+/// The clock remembers the highest timestamp that it has produced or resumed from, and every new
+/// timestamp is higher. Normally a new timestamp takes its time from the wall clock. If that would
+/// not be high enough, the clock keeps the remembered microsecond and increments the counter.
+///
+/// The counter cannot help if the remembered timestamp is from a replica with a higher (shard,
+/// index), because those fields are compared first. The clock then uses the next microsecond.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HybridClock {
     shard: u32,
@@ -113,7 +123,7 @@ impl HybridClock {
         HybridClock { shard, replica, floor: DenseTime::ZERO }
     }
 
-    /// Continues above `last`, which may be ahead of the wall clock.
+    /// Ensures that later timestamps are above `last`, which may be ahead of the wall clock.
     pub fn resume(&mut self, last: &DenseTime) {
         self.floor = self.floor.max(DenseTime { time_us: last.time_us.min(MAX_TIME_US), ..*last });
     }
@@ -124,8 +134,8 @@ impl HybridClock {
         self.floor
     }
 
-    /// A new timestamp, above all others so far. `now_us`: the wall clock, microseconds since the
-    /// Unix epoch.
+    /// Returns a new timestamp that is above all earlier ones. `now_us` is the wall clock, in
+    /// microseconds since the Unix epoch.
     pub fn stamp(&mut self, now_us: u64) -> DenseTime {
         let time_us = now_us.min(MAX_TIME_US).max(self.floor.time_us);
         let mut stamp = DenseTime { time_us, shard: self.shard, replica: self.replica, counter: 0 };
@@ -133,7 +143,8 @@ impl HybridClock {
             let same = (self.floor.shard, self.floor.replica) == (self.shard, self.replica);
             match self.floor.counter.checked_add(1).filter(|_| same) {
                 Some(counter) => stamp.counter = counter,
-                // Never at its end: times come in below 2^63 µs, and this step is taken one by one.
+                // This never saturates, because incoming times are below 2^63 µs and each stamp
+                // adds at most 1.
                 None => stamp.time_us = self.floor.time_us.saturating_add(1),
             }
         }
@@ -145,11 +156,11 @@ impl HybridClock {
 /// What a triangle has exchanged with one sibling triangle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default, BorshSerialize, BorshDeserialize)]
 pub struct LevelEntry {
-    /// Value sent there since genesis, in base units.
+    /// The value sent to the sibling since genesis, in base units.
     pub sent: u128,
-    /// Value received from there since genesis, in base units.
+    /// The value received from the sibling since genesis, in base units.
     pub received: u128,
-    /// Newest epoch consumed from there.
+    /// The newest epoch whose credits have been consumed from the sibling.
     pub epoch: u64,
 }
 
@@ -164,24 +175,28 @@ impl LevelEntry {
 /// Money that a triangle has exchanged with a sibling triangle since genesis, in base units.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub struct Flow {
-    /// Sent there.
+    /// The total sent to the sibling.
     pub sent: u128,
-    /// Received from there.
+    /// The total received from the sibling.
     pub received: u128,
 }
 
-/// Flows per level above a triangle, the nearest first, and per sibling. Levels that the network
-/// lacks are zero.
+/// A triangle's flows with its two siblings at each level, starting with the nearest level. Levels
+/// that the network lacks are zero.
 pub type Flows<const LEVELS: usize> = [[Flow; 2]; LEVELS];
 
-/// V, a shard's vector clock in 2·h entries: per ancestor level 1..=h (the first item is level 1,
-/// the root's children) and each of the two sibling triangles there, in order of their words.
+/// A shard's vector clock, which the specification calls V.
 ///
-/// Another shard is entered where the words part: at level (common trits + 1), in the sibling that
-/// holds it.
+/// Each level of the tree has one triangle that contains the shard, and that triangle has two
+/// siblings. The clock has an entry for each of these siblings, in address order. So in a network
+/// of h levels it has 2·h entries. Level 1 is the top level, which holds the root's children.
+///
+/// An exchange with another shard is counted in the entry of the sibling that contains that shard.
+/// The entry's level is the one at which the two addresses first differ: the number of leading
+/// trits that they share, plus 1.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, BorshSerialize)]
 pub struct SierpinskiClock {
-    /// Level 1 first; at most 9.
+    /// The two entries of each level, starting with level 1. There are at most 9 levels.
     pub levels: Vec<[LevelEntry; 2]>,
 }
 
@@ -194,8 +209,9 @@ impl SierpinskiClock {
         }
     }
 
-    /// Where `other` is entered in the clock of `own`: the level's index in `levels`, and which of
-    /// the two siblings. `None` for words of different length and for `own` itself.
+    /// Locates the entry that counts `other` in the clock of the shard `own`. Returns the index
+    /// into `levels`, and which of the two siblings contains `other`. Returns `None` if the shards
+    /// are equal or of different levels.
     #[must_use]
     pub fn position(own: &ShardAddress, other: &ShardAddress) -> Option<(usize, usize)> {
         if own.level() != other.level() {
@@ -203,17 +219,20 @@ impl SierpinskiClock {
         }
         let parting = (0..own.level()).find(|i| own.trit(*i) != other.trit(*i))?;
         let (ours, theirs) = (own.trit(parting)?, other.trit(parting)?);
-        // The siblings are the trits without `ours`: `theirs` is the second iff the one left over
-        // is below it.
+        // Of the trits 0, 1 and 2, one is `ours` and the other two are the siblings. The three add
+        // up to 3, which gives the sibling that is not `theirs`. `theirs` is the second sibling if
+        // it is the greater of the two.
         let left_over = 3u8.checked_sub(ours)?.checked_sub(theirs)?;
         let second = left_over < theirs;
         Some((usize::from(parting), usize::from(second)))
     }
 
-    /// The entry of `own`'s clock in which `other` counts.
+    /// Returns the entry that counts exchanges with `other`, given that this clock belongs to the
+    /// shard `own`.
     ///
     /// # Errors
-    /// [`ClockError::Levels`] if the words and this clock do not fit.
+    /// [`ClockError::Levels`] if the shards are equal, or if they and this clock differ in their
+    /// number of levels.
     pub fn entry_mut(
         &mut self,
         own: &ShardAddress,
@@ -243,8 +262,8 @@ impl SierpinskiClock {
         Ok(())
     }
 
-    /// Counts `value` base units received by `own` from `from`, by consuming its epochs up to
-    /// `epoch`.
+    /// Records that the shard `own` has received `value` base units from the shard `from`, whose
+    /// credits it has consumed up to `epoch`.
     ///
     /// # Errors
     /// [`ClockError::Levels`], [`ClockError::ValueEnd`]; the clock is then unchanged.
@@ -261,7 +280,7 @@ impl SierpinskiClock {
         Ok(())
     }
 
-    /// The money of the nearest `LEVELS` levels, as proofs count it.
+    /// Returns the money flows of the nearest `LEVELS` levels, in the form that proofs use.
     #[must_use]
     pub fn flows<const LEVELS: usize>(&self) -> Flows<LEVELS> {
         let mut levels = self.levels.iter().rev().copied();
@@ -269,8 +288,8 @@ impl SierpinskiClock {
         std::array::from_fn(|_| levels.next().unwrap_or_default().map(flow))
     }
 
-    /// Whether no component is above `other`'s: the partial order. Clocks of different heights are
-    /// not comparable.
+    /// Whether no component of this clock is above the same component of `other`. This is the
+    /// partial order of vector clocks. Clocks with different numbers of levels are not comparable.
     #[must_use]
     pub fn le(&self, other: &SierpinskiClock) -> bool {
         self.levels.len() == other.levels.len()

@@ -14,30 +14,31 @@ use crate::{
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// Largest committee.
+/// The greatest number of replicas in a committee.
 pub const MAX_REPLICAS: usize = 27;
 
 /// A replica's two public keys with proof that one owner holds both secrets.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct ReplicaKeys {
-    /// Signs everything.
+    /// The key with which the replica signs all its records.
     pub ed25519: PublicKey,
-    /// Signs headers a second time, for the circuit.
+    /// The key with which the replica signs snapshot headers a second time, for the circuit.
     pub jub: JubPublicKey,
     /// ed25519 signature over [`ReplicaKeys::possession_digest`].
     pub ed25519_possession: Signature,
-    /// BabyJubJub signature over the same digest, taken as two 128-bit halves hashed with Poseidon.
+    /// The BabyJubJub signature over the possession digest, whose two 128-bit halves are first
+    /// hashed with Poseidon.
     pub jub_possession: JubSignature,
 }
 
 impl ReplicaKeys {
-    /// What both keys sign to prove possession: the two public keys together.
+    /// Returns the hash of the two public keys, which each of them signs to prove possession.
     #[must_use]
     pub fn possession_digest(ed25519: &PublicKey, jub: &JubPublicKey) -> Digest {
         hash::hash_of(Domain::Possession, &(ed25519, jub))
     }
 
-    /// Makes the record from the two secrets.
+    /// Derives the public keys from the two secret keys, and signs the proofs of possession.
     #[must_use]
     pub fn prove(
         ed25519: &crate::crypto::SecretKey,
@@ -52,7 +53,8 @@ impl ReplicaKeys {
         }
     }
 
-    /// Both possession signatures verify and the BabyJubJub key is in the prime-order subgroup.
+    /// Whether both proofs of possession verify, and the BabyJubJub key is in the prime-order
+    /// subgroup.
     #[must_use]
     pub fn are_possessed(&self) -> bool {
         let digest = Self::possession_digest(&self.ed25519, &self.jub);
@@ -62,7 +64,7 @@ impl ReplicaKeys {
     }
 }
 
-/// A BLAKE3 digest inside Poseidon: two 128-bit halves, hashed together.
+/// Maps a BLAKE3 digest to a field element, by hashing its two 128-bit halves with Poseidon.
 #[must_use]
 pub fn digest_field(digest: &Digest) -> Field {
     let (high, low) = Field::from_digest_halves(digest);
@@ -73,7 +75,7 @@ pub fn digest_field(digest: &Digest) -> Field {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CommitteeError {
-    /// Not 3 to 27 replicas.
+    /// The committee has fewer than 3 or more than 27 replicas.
     #[error("a committee has 3 to {MAX_REPLICAS} replicas, not {0}")]
     Size(usize),
     /// Two replicas share a key.
@@ -96,7 +98,8 @@ pub struct Committee {
 }
 
 impl Committee {
-    /// Checks sizes, distinctness and possession.
+    /// Builds a genesis committee, after checking its size, that no key is repeated, and each
+    /// replica's proof of possession.
     ///
     /// # Errors
     /// [`CommitteeError`] naming the first fault.
@@ -111,8 +114,8 @@ impl Committee {
         Self::assume_possessed(network, shard, replicas)
     }
 
-    /// Like [`Committee::new`] without the possession check: for the simulator, whose signatures
-    /// are a stand-in, and for a genesis whose possession has been checked already.
+    /// Builds a committee like [`Committee::new`], but skips the proofs of possession. This is for
+    /// the simulator, whose signatures are fake, and for a genesis that has already been checked.
     ///
     /// # Errors
     /// [`CommitteeError`] for a wrong size or a repeated key.
@@ -124,8 +127,8 @@ impl Committee {
         Self::from_epoch(network, shard, Epoch(0), replicas)
     }
 
-    /// A committee that signs from epoch `since` on. The quorum that appointed it has checked
-    /// possession.
+    /// Builds a committee that signs from epoch `since` on. Proofs of possession are not checked
+    /// here, because the quorum that appointed the committee has checked them.
     pub(crate) fn from_epoch(
         network: NetworkId,
         shard: ShardAddress,
@@ -166,7 +169,7 @@ impl Committee {
         self.shard
     }
 
-    /// The first epoch that it signs for; 0 for the committee of genesis.
+    /// The first epoch that this committee signs for, which is 0 for a genesis committee.
     #[must_use]
     pub fn since(&self) -> Epoch {
         self.since
@@ -178,21 +181,24 @@ impl Committee {
         &self.replicas
     }
 
-    /// Whether `key` is the ed25519 key of a seat.
+    /// Whether `key` is the ed25519 key of the replica in `seat`.
     #[must_use]
     pub fn seats(&self, seat: ReplicaIndex, key: &PublicKey) -> bool {
         self.keys(seat).is_some_and(|keys| keys.ed25519 == *key)
     }
 
-    /// Digest over network, shard, first epoch and all keys: what votes name.
+    /// The digest by which votes identify this committee. It covers the network, the shard, the
+    /// first epoch and all keys.
     #[must_use]
     pub fn digest(&self) -> Digest {
         self.digest
     }
 
-    /// What snapshot headers name: Poseidon over the digest (two halves), then x and y of each
-    /// replica's BabyJubJub key in committee order. A circuit opens it to the keys under which it
-    /// checks signatures.
+    /// The field element by which snapshot headers identify this committee.
+    ///
+    /// It is the Poseidon hash of the two halves of the digest, followed by x and y of each
+    /// replica's BabyJubJub key in committee order. A circuit recomputes it to learn that it checks
+    /// signatures under the right keys.
     #[must_use]
     pub fn element(&self) -> Field {
         self.element
@@ -210,8 +216,8 @@ impl Committee {
         quorum(self.size())
     }
 
-    /// How many members may lie without harm: none of three, which are taken to fail only by
-    /// crashing.
+    /// The number of Byzantine replicas that the committee tolerates. For a committee of three it
+    /// is 0, because its replicas are assumed to fail only by crashing.
     #[must_use]
     pub fn liars(&self) -> usize {
         if self.size() <= 3 { 0 } else { self.size().saturating_sub(self.quorum()) }
@@ -234,7 +240,8 @@ impl Committee {
         self.replicas.get(usize::from(replica.0))
     }
 
-    /// The first proposer of `epoch`, then the next replica for each view.
+    /// Returns the replica that proposes the cut of `epoch` in `view`. The role moves to the next
+    /// replica with each epoch and with each view.
     #[must_use]
     pub fn proposer(&self, epoch: crate::Epoch, view: crate::View) -> ReplicaIndex {
         let turn = epoch.0.wrapping_add(u64::from(view.0));
@@ -243,8 +250,8 @@ impl Committee {
     }
 }
 
-/// See [`Committee::element`]. A key that is no point of the curve enters as (0, 0). That is no
-/// point either, so nothing can be signed under it; genesis refuses such keys.
+/// Computes [`Committee::element`]. A key that is not a curve point is hashed as (0, 0), which is
+/// not a curve point either, so no signature is valid under it. Genesis refuses such keys.
 fn element(digest: &Digest, replicas: &[ReplicaKeys]) -> Field {
     let (high, low) = Field::from_digest_halves(digest);
     let points = replicas.iter().map(|keys| keys.jub.coordinates().unwrap_or_default());

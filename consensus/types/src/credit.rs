@@ -1,7 +1,8 @@
 //! Credits: money and messages on their way to another shard, or to or from a shared object.
 //!
-//! A credit with a memo for an object is a *message*. It gets exactly one *reply*, which has the
-//! answer, or the refusal and the money.
+//! A credit that is addressed to an object and has a memo is a *message*. Each message gets exactly
+//! one *reply*, which carries either the answer, or a refusal and the message's money. *Postage* is
+//! the gas that a sender pays in advance for running a message.
 
 mod bundle;
 mod parcel;
@@ -15,30 +16,31 @@ use crate::payment::{MAX_CALL_BYTES, MAX_SENT_BYTES, Memo, is_memo_for, read_cal
 use crate::{Address, Amount, Epoch, Payment, PaymentId, Seq};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// Longest credit, in bytes.
+/// The greatest size of an encoded credit, in bytes.
 pub const MAX_CREDIT_BYTES: usize = 32 + 8 + 32 + 32 + 8 + 1 + 8 + 4 + MAX_CALL_BYTES;
 
-/// Most bytes of the text of a failure. Its kind has at most a quarter of that.
+/// The greatest length of a failure's text, in bytes. The failure's kind may have a quarter of
+/// that.
 pub const MAX_FAILURE_BYTES: usize = 512;
 
-/// What comes with a credit.
+/// What a credit carries besides money.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub enum Content {
     /// The memo of a payment, which may be a call. Tag 0.
     Memo(Memo),
-    /// The reply to a message that has taken effect, with its method's answer. Only the registry
-    /// adds money to it. Tag 1.
+    /// The reply to a message that has taken effect, with the method's return value. Only the
+    /// registry, a shard's built-in object, sends money with an answer. Tag 1.
     Answer(Bounded<u8, MAX_SENT_BYTES>),
-    /// The reply to a message that has had no effect, with a word for programs and a text for
-    /// people, in UTF-8. It carries the whole amount back. Tag 2.
+    /// The reply to a message that has had no effect. It has a machine-readable kind and a text for
+    /// people, both in UTF-8, and returns the message's whole amount. Tag 2.
     Refusal(Bounded<u8, { MAX_FAILURE_BYTES / 4 }>, Bounded<u8, MAX_FAILURE_BYTES>),
-    /// A call without money whose sender has declared its gas, and paid that as postage. The
-    /// history never has one. Tag 3.
+    /// A call without money. The number is the gas that the sender has declared for the call, and
+    /// has paid as postage. Such a credit never appears in a shard's history. Tag 3.
     Declared(u64, Memo),
 }
 
 impl Content {
-    /// A refusal with these texts.
+    /// Creates a refusal, truncating `kind` and `text` to their bounds.
     #[must_use]
     pub fn refusal(kind: &str, text: &str) -> Content {
         Content::Refusal(Bounded::truncated(kind.into()), Bounded::truncated(text.into()))
@@ -51,28 +53,30 @@ impl Default for Content {
     }
 }
 
-/// One credit. It keeps its bytes on its whole way, and gets a number in each channel that it
-/// passes: 0, 1, 2, and so on. Within a cut, signed payments come first, in (payer, seq) order.
-/// Those of objects follow in the order of the log, then the credits that the cut passes on, and
-/// then the replies to what the cut itself refuses.
+/// Money, a message or a reply in transit.
+///
+/// A credit's bytes stay the same along its route, and each channel between two shards numbers the
+/// credits that pass through it from 0. A cut issues its credits in this order: signed payments by
+/// (payer, seq), credits from objects in log order, credits that the shard relays, and replies to
+/// messages that the cut itself refuses.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Credit {
     /// The paying account.
     pub payer: Address,
-    /// The payer's payment number. A reply keeps that of its message.
+    /// The payer's payment number. A reply has the number of the message that it answers.
     pub seq: Seq,
     /// The payment.
     pub payment: PaymentId,
     /// The account that is paid.
     pub payee: Address,
-    /// Base units.
+    /// The amount, in base units.
     pub amount: Amount,
     /// The memo, or the outcome that a reply reports.
     pub content: Content,
 }
 
 impl Credit {
-    /// A signed payment as the credit that its payee gets. Cost: two hashes.
+    /// Converts a payment to the credit that its payee receives. Costs two hashes.
     #[must_use]
     pub fn of_payment(payment: &Payment) -> Credit {
         let Payment { seq, payee, amount, .. } = *payment;
@@ -87,8 +91,9 @@ impl Credit {
         }
     }
 
-    /// The fees of a cut, as a credit from the fee account to itself. Its id is that of no object's
-    /// message, because the account is a key's.
+    /// Creates the credit that records a cut's fees, from the fee account to itself. Its id is
+    /// derived like that of an object's message, but cannot collide with one, because a fee account
+    /// is never an object.
     #[must_use]
     pub fn of_fees(account: Address, epoch: Epoch, amount: Amount) -> Credit {
         let (seq, content) = (Seq(epoch.0), Content::default());
@@ -102,14 +107,15 @@ impl Credit {
         }
     }
 
-    /// Whether it holds the fees of a cut of `shard`. No other credit in the history of a shard is
-    /// paid by one of its keys.
+    /// Whether this credit, taken from the history of `shard`, records the fees of a cut. Every
+    /// other credit in that history comes from an object or from another shard, so the payer is
+    /// enough to tell.
     #[must_use]
     pub fn is_fees_of(&self, shard: crate::ShardAddress) -> bool {
         shard.contains(&self.payer) && !self.payer.is_object()
     }
 
-    /// Its memo; `None` for a reply.
+    /// Returns the memo, or `None` if this credit is a reply.
     #[must_use]
     pub fn memo(&self) -> Option<&[u8]> {
         if let Content::Memo(memo) | Content::Declared(_, memo) = &self.content {
@@ -119,7 +125,8 @@ impl Credit {
         }
     }
 
-    /// The method that it calls, and the arguments.
+    /// Returns the number of the method that this credit calls, and the arguments. Returns `None`
+    /// unless the payee is an object and the memo is a call.
     #[must_use]
     pub fn call(&self) -> Option<(u32, &[u8])> {
         self.memo().filter(|_| self.payee.is_object()).and_then(read_call)
@@ -137,41 +144,44 @@ impl Credit {
         }
     }
 
-    /// Whether it is a reply. A reply gets no reply itself, so nothing goes back and forth.
+    /// Whether this credit is a reply. A reply is never answered, so credits cannot bounce back and
+    /// forth.
     #[must_use]
     pub fn is_reply(&self) -> bool {
         self.memo().is_none()
     }
 
-    /// Whether it carries money.
+    /// Whether this credit carries money.
     #[must_use]
     pub fn has_money(&self) -> bool {
         self.amount != Amount::ZERO
     }
 
-    /// Whether it has to reach its payee. A reply without money to a key does not: the key finds it
-    /// in the history of the object's shard.
+    /// Whether this credit must be delivered to its payee's shard. All credits must, except a reply
+    /// that has no money and is addressed to a key instead of an object. The key's owner looks such
+    /// a reply up in the history of the replying object's shard.
     #[must_use]
     pub fn travels(&self) -> bool {
         self.has_money() || self.payee.is_object()
     }
 
-    /// Whether the history has a leaf for it. What objects tell each other without money has none,
-    /// because anybody may ask for a receipt.
+    /// Whether the shard's history records this credit. Anybody may request a receipt for a
+    /// recorded credit, and so read its content. To keep them private, messages and replies between
+    /// objects are not recorded unless they carry money.
     #[must_use]
     pub fn is_recorded(&self) -> bool {
         self.has_money() || !self.payee.is_object()
     }
 
-    /// What its sender pays beside the amount, where a payment costs `fee`. Replies, and messages
-    /// without money, are free.
+    /// Returns the fee that the sender pays on top of the amount, on a network where a payment
+    /// costs `fee`. Replies, and messages without money, have no fee.
     #[must_use]
     pub fn fee(&self, fee: Amount) -> Amount {
         if self.has_money() && !self.is_reply() { fee } else { Amount::ZERO }
     }
 
-    /// The gas that has been paid for the run of this message, by its fee or as postage. It also
-    /// bounds the run's fuel, on all networks.
+    /// Returns the gas that has been paid for running this message, through its fee or as postage.
+    /// This also limits the run's fuel, even on networks without prices.
     #[must_use]
     pub fn gas(&self) -> u64 {
         match self.content {
@@ -181,24 +191,27 @@ impl Credit {
         }
     }
 
-    /// Whether an honest shard could have sent it to another one.
+    /// Whether an honest shard could have sent this credit to another shard.
     #[must_use]
     pub fn is_well_formed(&self) -> bool {
         match self.memo() {
+            // A payment. Its fee pays for its gas, so it must not declare any.
             Some(memo) if self.has_money() => {
                 matches!(self.content, Content::Memo(_)) && is_memo_for(&self.payee, memo)
             }
+            // A message without money, which must be an object's call of another object.
             Some(_) => {
                 self.payer.is_object()
                     && self.call().is_some()
                     && DECLARED_GAS.contains(&self.gas())
             }
+            // A reply, which only an object sends.
             None => self.payer.is_object() && self.travels(),
         }
     }
 
-    /// The reply to this message. Its id follows from the message's, so the payee needs no counter,
-    /// and need not even exist.
+    /// Creates the reply to this message. The reply's id is derived from the message's id, so the
+    /// replying object needs no counter, and need not even exist.
     #[must_use]
     pub fn reply(&self, amount: Amount, content: Content) -> Credit {
         Credit {
@@ -211,7 +224,7 @@ impl Credit {
         }
     }
 
-    /// The reply that refuses this message, and takes its money back.
+    /// Creates the reply that refuses this message and returns its money to the sender.
     #[must_use]
     pub fn refused(&self, kind: &str, text: &str) -> Credit {
         self.reply(self.amount, Content::refusal(kind, text))

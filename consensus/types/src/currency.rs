@@ -7,10 +7,10 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use std::str::FromStr;
 use std::{fmt, io};
 
-/// Longest name, in characters.
+/// The greatest length of a name, in characters.
 const NAME_MAX: usize = 12;
 
-/// Most decimals. With more, not even two whole coins would fit into an amount.
+/// The greatest number of decimals. With more, not even two whole coins would fit into an amount.
 const DECIMALS_MAX: u8 = 18;
 
 const RULE: &str =
@@ -20,13 +20,14 @@ const RULE: &str =
 /// name and the decimals.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Currency {
-    /// Padded with zeros.
+    /// The name in ASCII, padded with zeros.
     name: [u8; NAME_MAX],
     decimals: u8,
 }
 
 impl Currency {
-    /// A name has only letters, so that nobody can mistake it for a part of the amount before it.
+    /// Validates a name and its decimals. A name may have only letters, so that it cannot be
+    /// mistaken for part of the amount that is printed before it.
     fn new(letters: &[u8], decimals: u8) -> Option<Currency> {
         let mut name = [0; NAME_MAX];
         name.get_mut(..letters.len())?.copy_from_slice(letters);
@@ -42,7 +43,7 @@ impl Currency {
         str::from_utf8(&self.name).unwrap_or_default().trim_end_matches('\0')
     }
 
-    /// One coin is 10^decimals base units.
+    /// The number of decimals: one coin is 10^decimals base units.
     #[must_use]
     pub fn decimals(&self) -> u8 {
         self.decimals

@@ -1,4 +1,9 @@
-//! The epoch cut: the value agreed on and the votes of its two phases.
+//! The records with which a shard agrees on an epoch cut: the cut value, proposals, votes and view
+//! changes.
+//!
+//! Agreement proceeds in *views*, each with its own proposer and two phases of voting, prepare and
+//! commit. A proposer forms the value from the union of the replicas' *reports*, which list what
+//! each has applied. Below, q is the committee's quorum.
 
 use crate::codec::{Bounded, ascends};
 use crate::committee::{Committee, MAX_REPLICAS};
@@ -25,19 +30,22 @@ pub struct CutValue {
     pub epoch: Epoch,
     /// Digest of the previous epoch's value; zeros before epoch 1.
     pub base: Digest,
-    /// Payments of the cut, ascending by [`BatchBits::key`].
+    /// The payments of the cut, as one bitmap per batch, in ascending order of [`BatchBits::key`].
     pub bits: Bounded<BatchBits, MAX_CUT_BATCHES>,
-    /// Slots passed without a payment, ascending.
+    /// The slots (payer and seq) that the cut skips without applying a payment, in ascending order.
     pub voids: Bounded<Slot, MAX_CONTESTED>,
-    /// The chains of credits that the cut consumes, ascending by source; only sources that advance.
+    /// How far the cut consumes the credits from each source shard, in ascending order of source.
+    /// Only sources that advance are listed.
     pub consumed: Bounded<SourceCount, MAX_SOURCES>,
-    /// Lamport stamp, above every report's.
+    /// The cut's Lamport stamp, which is above that of every report.
     pub lamport: Lamport,
-    /// Dense stamp of the first proposer of this value, above the predecessor's.
+    /// The dense timestamp from the replica that first proposed this value. It is above the
+    /// previous cut's.
     pub dense: DenseTime,
-    /// The log after this cut.
+    /// The head of the shard's log after this cut.
     pub log: LogHead,
-    /// What q of its reports approve. It holds after the next cut.
+    /// The change of seats or rules that q of the cut's reports approve, if any. It takes effect
+    /// after the next cut.
     pub announced: Option<Reconfiguration>,
 }
 
@@ -48,7 +56,7 @@ impl CutValue {
         hash::hash_of(Domain::CutValue, self)
     }
 
-    /// Lists ascend strictly, and bitmaps are not empty.
+    /// Whether all lists are in strictly ascending order and no bitmap is empty.
     #[must_use]
     pub fn is_well_formed(&self) -> bool {
         ascends(&self.bits, BatchBits::key)
@@ -58,7 +66,8 @@ impl CutValue {
     }
 }
 
-/// One replica's vote in one phase of one view; one per (epoch, view, phase), ever.
+/// One replica's vote for a cut value. A replica must never sign more than one vote per (epoch,
+/// view, phase).
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct CutVote {
     /// Digest of the committee.
@@ -88,7 +97,7 @@ impl CutVote {
     }
 }
 
-/// q votes of one phase for one value, voters ascending.
+/// A quorum of votes of one phase for one value, in ascending order of voter.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct PhaseCertificate {
     /// Digest of the committee.
@@ -119,8 +128,8 @@ impl PhaseCertificate {
         })
     }
 
-    /// Whether each vote is signed by its voter in `committee`. Cost: a signature check a vote, in
-    /// one batch.
+    /// Whether the certificate names `committee`, and every vote has a valid signature of its
+    /// voter. All signatures are verified in one batch.
     #[must_use]
     pub fn is_signed(&self, committee: &Committee, checker: &dyn Checker) -> bool {
         let item = |vote: CutVote| {
@@ -130,24 +139,25 @@ impl PhaseCertificate {
         self.committee == committee.digest() && items.is_some_and(|items| checker.check_all(&items))
     }
 
-    /// At least `quorum` voters, ascending.
+    /// Whether there are at least `quorum` votes, in strictly ascending order of voter.
     #[must_use]
     pub fn is_well_formed(&self, quorum: usize) -> bool {
         self.votes.len() >= quorum && ascends(&self.votes, |(replica, _)| *replica)
     }
 }
 
-/// A replica's promise to leave all views below `view`, with the highest value it knows to be
-/// prepared.
+/// A replica's promise to take no further part in views below `view`. It includes the certificate
+/// of the highest view in which the replica knows a value to be prepared.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct ViewChange {
     /// Digest of the committee.
     pub committee: Digest,
     /// The epoch.
     pub epoch: Epoch,
-    /// The view entered; one view change per (epoch, view), ever.
+    /// The view that the replica enters. It must never sign more than one view change per (epoch,
+    /// view).
     pub view: View,
-    /// Proof that a value was prepared in a lower view, highest known.
+    /// The prepare certificate of the highest earlier view that the replica knows, if any.
     pub prepared: Option<PhaseCertificate>,
     /// The replica.
     pub replica: ReplicaIndex,
@@ -166,7 +176,7 @@ impl ViewChange {
     }
 }
 
-/// A proposer's value for a view with what justifies it.
+/// A proposer's value for a view, with the reports or view changes that justify it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Proposal {
     /// Digest of the committee.
@@ -177,9 +187,10 @@ pub struct Proposal {
     pub view: View,
     /// The value.
     pub value: CutValue,
-    /// The q reports whose union the value is; empty if the value was prepared in a lower view.
+    /// The q reports from whose union the value was made. Empty if the value was prepared in a
+    /// lower view.
     pub reports: Bounded<Report, MAX_REPLICAS>,
-    /// q view changes for this view; empty in view 0.
+    /// A quorum of view changes for this view. Empty in view 0.
     pub view_changes: Bounded<ViewChange, MAX_REPLICAS>,
     /// The proposer.
     pub replica: ReplicaIndex,
@@ -203,12 +214,13 @@ impl Proposal {
 pub struct Decision {
     /// The value.
     pub value: CutValue,
-    /// q commit votes for it.
+    /// A quorum of commit votes for the value.
     pub commits: PhaseCertificate,
 }
 
 impl Decision {
-    /// The certificate is q well-formed commit votes for this value. Signatures are checked apart.
+    /// Whether the value is well formed, and the certificate has at least `quorum` commit votes for
+    /// it. This does not verify signatures.
     #[must_use]
     pub fn is_well_formed(&self, quorum: usize) -> bool {
         self.commits.phase == Phase::Commit

@@ -1,4 +1,8 @@
-//! Evidence: signed records that prove misbehaviour. No honest replica can have signed them.
+//! Evidence: signed records which prove that a replica has misbehaved, because no honest replica
+//! would have signed them.
+//!
+//! Most evidence is an *equivocation*: two conflicting records that one replica has signed for the
+//! same position.
 
 use crate::batch::{BatchHeader, BatchPath};
 use crate::committee::Committee;
@@ -30,11 +34,11 @@ pub struct SignedBatchHeader {
 pub struct Acceptance {
     /// The vote.
     pub vote: Vote,
-    /// The batch it is for.
+    /// The header of the batch that the vote is for.
     pub header: BatchHeader,
     /// The payment.
     pub payment: SignedPayment,
-    /// Its path in the batch.
+    /// The payment's Merkle path in the batch.
     pub path: BatchPath,
 }
 
@@ -50,62 +54,64 @@ pub struct SignedHeader {
 /// Proof that a replica broke the protocol.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Evidence {
-    /// Two batch headers of a gateway with one number.
+    /// Two different batch headers that one gateway has signed with the same number.
     Batches(Box<[SignedBatchHeader; 2]>),
-    /// Two votes of a replica for one (gateway, number).
+    /// Two different votes of one replica for the same (gateway, batch number).
     Votes(Box<[Vote; 2]>),
-    /// Two votes accepting different payments at one slot.
+    /// Two votes of one replica that accept different payments for the same slot (payer and seq).
     Acceptances(Box<[Acceptance; 2]>),
     /// Two different headers of a replica for one (shard, epoch).
     Headers(Box<[SignedHeader; 2]>),
     /// Two cut votes for different values in one (epoch, view, phase).
     CutVotes(Box<[CutVote; 2]>),
-    /// A report that omits a payment its signer signed as applied with an open epoch not above the
-    /// report's. Valid only together with the cut that the report extends: see
-    /// [`Evidence::needs_cut`].
+    /// A report that omits a payment which its signer had promised to report. The promise is an
+    /// applied record for the payment, whose `open_epoch` is no later than the report's epoch.
+    ///
+    /// A report rightly omits payments that an earlier cut has settled. So this is proof only
+    /// together with the cut that the report extends: see [`Evidence::needs_cut`].
     Omission(Box<Omission>),
     /// A signed batch with an invalid payer signature.
     BadPayment(Box<BadPayment>),
-    /// Two log entries of a sequencer at one position of its term.
+    /// Two different log entries that one sequencer has signed for the same term and position.
     Entries(Box<[SignedEntryHeader; 2]>),
     /// Two votes for different log entries in one (term, position, phase).
     LogVotes(Box<[LogVote; 2]>),
 }
 
-/// See [`Evidence::Omission`].
+/// The records that make up an [`Evidence::Omission`].
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Omission {
     /// The applied record.
     pub applied: Applied,
-    /// Its batch.
+    /// The header of the batch that the applied record refers to.
     pub header: BatchHeader,
     /// The payment.
     pub payment: SignedPayment,
-    /// Its path.
+    /// The payment's Merkle path in the batch.
     pub path: BatchPath,
-    /// The report.
+    /// The report that omits the payment.
     pub report: Report,
 }
 
-/// See [`Evidence::BadPayment`].
+/// The records that make up an [`Evidence::BadPayment`].
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct BadPayment {
     /// The signed header.
     pub batch: SignedBatchHeader,
     /// The payment whose signature does not verify.
     pub payment: SignedPayment,
-    /// Its path.
+    /// The payment's Merkle path in the batch.
     pub path: BatchPath,
 }
 
 impl Evidence {
-    /// The id: equal evidence is stored once.
+    /// Returns the hash that identifies this evidence, so that duplicates are stored only once.
     #[must_use]
     pub fn id(&self) -> Digest {
         hash::hash_of(Domain::Evidence, self)
     }
 
-    /// Stable name of the kind.
+    /// Returns the stable name of this kind of evidence.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -121,7 +127,7 @@ impl Evidence {
         }
     }
 
-    /// Whether its first record names `committee`.
+    /// Whether the first record of this evidence names `committee`.
     #[must_use]
     pub fn is_of(&self, committee: &Committee) -> bool {
         let named = match self {
@@ -138,56 +144,65 @@ impl Evidence {
         named == committee.digest()
     }
 
-    /// Whether the checker must also know that neither the cut the report extends nor a void passed
-    /// the slot.
+    /// Whether the records alone are not enough to convict. For an omission, the caller must also
+    /// know that the payment's slot had not yet been settled, either by the cut that the report
+    /// extends or by a void.
     #[must_use]
     pub fn needs_cut(&self) -> bool {
         matches!(self, Evidence::Omission(_))
     }
 
-    /// The replica whose misbehaviour this proves under `committee`, or `None` if it proves none.
+    /// Verifies the evidence against `committee`. Returns the replica that it proves to have
+    /// misbehaved, or `None` if it proves nothing.
     #[must_use]
     pub fn convicts(&self, committee: &Committee, checker: &dyn Checker) -> Option<ReplicaIndex> {
-        let by = |replica: ReplicaIndex, digest: &Digest, signature: &Signature| {
+        let is_signed_by = |replica: ReplicaIndex, digest: &Digest, signature: &Signature| {
             committee
                 .keys(replica)
                 .is_some_and(|keys| checker.check(&keys.ed25519, digest, signature))
         };
-        let vote = |v: &Vote| {
-            v.committee == committee.digest() && by(v.replica, &v.digest(), &v.signature)
+        let is_authentic_vote = |v: &Vote| {
+            v.committee == committee.digest() && is_signed_by(v.replica, &v.digest(), &v.signature)
         };
         match self {
             Evidence::Batches(pair) => {
                 let [a, b] = pair.as_ref();
-                let own = |s: &SignedBatchHeader| {
+                let is_authentic = |s: &SignedBatchHeader| {
                     s.header.committee == committee.digest()
-                        && by(s.header.gateway, &s.header.digest(), &s.signature)
+                        && is_signed_by(s.header.gateway, &s.header.digest(), &s.signature)
                 };
-                let same =
+                let is_same_position =
                     a.header.gateway == b.header.gateway && a.header.number == b.header.number;
-                (same && a.header != b.header && own(a) && own(b)).then_some(a.header.gateway)
+                (is_same_position && a.header != b.header && is_authentic(a) && is_authentic(b))
+                    .then_some(a.header.gateway)
             }
             Evidence::Votes(pair) => {
                 let [a, b] = pair.as_ref();
-                let same = a.replica == b.replica && a.gateway == b.gateway && a.number == b.number;
-                (same && a.digest() != b.digest() && vote(a) && vote(b)).then_some(a.replica)
+                let is_same_position =
+                    a.replica == b.replica && a.gateway == b.gateway && a.number == b.number;
+                (is_same_position
+                    && a.digest() != b.digest()
+                    && is_authentic_vote(a)
+                    && is_authentic_vote(b))
+                .then_some(a.replica)
             }
             Evidence::Acceptances(pair) => {
                 let [a, b] = pair.as_ref();
                 let accepts = |s: &Acceptance| {
-                    vote(&s.vote)
+                    is_authentic_vote(&s.vote)
                         && s.vote.header == s.header.digest()
                         && s.vote.bits.get(s.path.index)
                         && s.path.root(s.payment.leaf(), s.header.count) == Some(s.header.root)
                 };
-                let same = a.vote.replica == b.vote.replica
+                let is_same_position = a.vote.replica == b.vote.replica
                     && a.payment.payment.slot() == b.payment.payment.slot();
-                let differ = a.payment.payment.id() != b.payment.payment.id();
-                (same && differ && accepts(a) && accepts(b)).then_some(a.vote.replica)
+                let are_different_payments = a.payment.payment.id() != b.payment.payment.id();
+                (is_same_position && are_different_payments && accepts(a) && accepts(b))
+                    .then_some(a.vote.replica)
             }
             Evidence::Headers(pair) => {
                 let [a, b] = pair.as_ref();
-                let own = |s: &SignedHeader| {
+                let is_authentic = |s: &SignedHeader| {
                     s.header.committee == committee.element()
                         && s.signature.is_valid(
                             committee,
@@ -196,49 +211,54 @@ impl Evidence {
                             checker,
                         )
                 };
-                let same =
+                let is_same_position =
                     a.signature.replica == b.signature.replica && a.header.epoch == b.header.epoch;
-                (same && a.header != b.header && own(a) && own(b)).then_some(a.signature.replica)
+                (is_same_position && a.header != b.header && is_authentic(a) && is_authentic(b))
+                    .then_some(a.signature.replica)
             }
             Evidence::CutVotes(pair) => {
                 let [a, b] = pair.as_ref();
-                let own = |v: &CutVote| {
-                    v.committee == committee.digest() && by(v.replica, &v.digest(), &v.signature)
+                let is_authentic = |v: &CutVote| {
+                    v.committee == committee.digest()
+                        && is_signed_by(v.replica, &v.digest(), &v.signature)
                 };
-                let same =
+                let is_same_position =
                     (a.replica, a.epoch, a.view, a.phase) == (b.replica, b.epoch, b.view, b.phase);
-                (same && a.value != b.value && own(a) && own(b)).then_some(a.replica)
+                (is_same_position && a.value != b.value && is_authentic(a) && is_authentic(b))
+                    .then_some(a.replica)
             }
-            Evidence::Omission(omission) => omission.convicts(committee, &by),
+            Evidence::Omission(omission) => omission.convicts(committee, &is_signed_by),
             Evidence::BadPayment(bad) => {
                 let header = &bad.batch.header;
-                let signed = header.committee == committee.digest()
-                    && by(header.gateway, &header.digest(), &bad.batch.signature);
-                let inside = bad.path.root(bad.payment.leaf(), header.count) == Some(header.root);
+                let is_signed = header.committee == committee.digest()
+                    && is_signed_by(header.gateway, &header.digest(), &bad.batch.signature);
+                let is_in_batch =
+                    bad.path.root(bad.payment.leaf(), header.count) == Some(header.root);
                 let payment = &bad.payment.payment;
-                let invalid =
+                let has_invalid_signature =
                     !checker.check(&payment.payer, &payment.id().0, &bad.payment.signature);
-                (signed && inside && invalid).then_some(header.gateway)
+                (is_signed && is_in_batch && has_invalid_signature).then_some(header.gateway)
             }
             Evidence::Entries(pair) => {
                 let [a, b] = pair.as_ref();
-                let own = |s: &SignedEntryHeader| {
+                let is_authentic = |s: &SignedEntryHeader| {
                     s.header.committee == committee.digest()
-                        && by(s.header.sequencer, &s.header.digest(), &s.signature)
+                        && is_signed_by(s.header.sequencer, &s.header.digest(), &s.signature)
                 };
                 let slot =
                     |s: &SignedEntryHeader| (s.header.sequencer, s.header.term, s.header.position);
-                let same = slot(a) == slot(b) && a.header != b.header;
-                (same && own(a) && own(b)).then_some(a.header.sequencer)
+                let is_conflict = slot(a) == slot(b) && a.header != b.header;
+                (is_conflict && is_authentic(a) && is_authentic(b)).then_some(a.header.sequencer)
             }
             Evidence::LogVotes(pair) => {
                 let [a, b] = pair.as_ref();
-                let own = |v: &LogVote| {
-                    v.committee == committee.digest() && by(v.replica, &v.digest(), &v.signature)
+                let is_authentic = |v: &LogVote| {
+                    v.committee == committee.digest()
+                        && is_signed_by(v.replica, &v.digest(), &v.signature)
                 };
                 let slot = |v: &LogVote| (v.replica, v.term, v.point.position, v.phase);
-                let same = slot(a) == slot(b) && a.point != b.point;
-                (same && own(a) && own(b)).then_some(a.replica)
+                let is_conflict = slot(a) == slot(b) && a.point != b.point;
+                (is_conflict && is_authentic(a) && is_authentic(b)).then_some(a.replica)
             }
         }
     }
@@ -252,22 +272,22 @@ impl Omission {
     fn convicts(
         &self,
         committee: &Committee,
-        by: &dyn Fn(ReplicaIndex, &Digest, &Signature) -> bool,
+        is_signed_by: &dyn Fn(ReplicaIndex, &Digest, &Signature) -> bool,
     ) -> Option<ReplicaIndex> {
         let (applied, report) = (&self.applied, &self.report);
-        let signed = applied.committee == committee.digest()
+        let is_signed = applied.committee == committee.digest()
             && report.committee == committee.digest()
             && applied.replica == report.replica
-            && by(applied.replica, &applied.digest(), &applied.signature)
-            && by(report.replica, &report.digest(), &report.signature);
-        let inside = applied.header == self.header.digest()
+            && is_signed_by(applied.replica, &applied.digest(), &applied.signature)
+            && is_signed_by(report.replica, &report.digest(), &report.signature);
+        let is_in_batch = applied.header == self.header.digest()
             && applied.bits.get(self.path.index)
             && self.path.root(self.payment.leaf(), self.header.count) == Some(self.header.root);
-        let due = applied.open_epoch <= report.epoch;
-        let listed = report
+        let must_be_reported = applied.open_epoch <= report.epoch;
+        let is_reported = report
             .bits
             .iter()
             .any(|entry| entry.header == applied.header && entry.bits.get(self.path.index));
-        (signed && inside && due && !listed).then_some(report.replica)
+        (is_signed && is_in_batch && must_be_reported && !is_reported).then_some(report.replica)
     }
 }

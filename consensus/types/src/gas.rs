@@ -1,38 +1,46 @@
 //! Gas, the unit in which the work of objects is paid for on a network with prices
 //! (`docs/build/gas.md`).
 //!
-//! An item of the log costs its fuel, [`BYTE_GAS`] for each byte that it takes from the shard's
-//! budget, and the postage of its messages.
+//! The gas of a log item is the sum of:
+//!
+//! - its fuel, which measures computation;
+//! - [`BYTE_GAS`] for each byte that it takes from the shard's budget;
+//! - the *postage* of the messages that it sends, which pays in advance for running them.
+//!
+//! Either the caller pays, or the object *sponsors* the call. An object limits the gas per second,
+//! or *rate*, that it sponsors. Each *member*, whom its program has named, has a rate of its own.
+//! All other callers are *guests*, and share one rate.
 
 use crate::{Amount, Prices};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// The gas of a byte. A public shard's default budgets of fuel and of bytes are then worth about
-/// the same.
+/// The gas that one byte costs. At this price, a public shard's default budgets of fuel and of
+/// bytes are worth about the same.
 pub const BYTE_GAS: u64 = 24;
 
-/// The gas that costs as much as the fee of a payment. A payment to an object may use so much,
-/// because its fee has paid for it.
+/// The amount of gas that costs as much as a payment's fee. A payment to an object may use this
+/// much gas, because its fee has paid for it.
 pub const FEE_GAS: u64 = 2_000_000;
 
-/// About the most that a call can cost without postage. A call is accepted only if its payer can
-/// cover this.
+/// The approximate cost of the most expensive call, not counting postage. A call is accepted only
+/// if its payer has this much gas.
 pub const CALL_GAS: u64 = 64_000_000;
 
-/// The least balance that a purchase may leave. It pays for one call even of a guest, and it makes
-/// each balance worth its row.
+/// The smallest gas balance that a purchase may result in. An object with this balance can sponsor
+/// at least one call, even for a guest. The minimum also keeps the state from filling with balances
+/// that are worth less than their storage.
 pub const LEAST_GAS: u64 = 2 * CALL_GAS;
 
 /// The gas of a message without money, unless its sender declares another amount.
 pub const MESSAGE_GAS: u64 = 1_000_000;
 
-/// The amounts that a sender may declare.
+/// The amounts of gas that a sender may declare for a message.
 pub const DECLARED_GAS: std::ops::RangeInclusive<u64> = 100_000..=CALL_GAS;
 
-/// The part of the postage that pays for the run of a reply.
+/// The part of a message's postage that pays for running its reply.
 pub const REPLY_GAS: u64 = 250_000;
 
-/// A rate that has not been used for a while allows a burst of so many seconds' worth.
+/// How many seconds of an unused rate can be saved up and then spent in one burst.
 pub const BURST_SECONDS: u64 = 10;
 
 /// Whose gas pays for an operation.
@@ -53,15 +61,16 @@ pub enum Payer {
     /// The object sponsors the call, within the rate for its caller. Tag 0.
     #[default]
     Object,
-    /// The caller's key pays from its own gas in the object's shard. Calls of the registry have to.
-    /// Tag 1.
+    /// The caller's key pays from its own gas in the object's shard. Calls of the registry must be
+    /// paid in this way. Tag 1.
     Caller,
 }
 
-/// What a caller is to the holder of the gas that pays for its call.
+/// How a caller relates to the holder of the gas that pays for its call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// The holder itself, or the owner of an object that is not sealed. No rate applies.
+    /// The caller is the holder itself, or owns the object that holds the gas. The owner of a
+    /// sealed object, whose program can never change, does not count. No rate limits this role.
     Owner,
     /// An address that the object's program has named. It has a rate of its own.
     Member,
@@ -69,32 +78,34 @@ pub enum Role {
     Guest,
 }
 
-/// How much gas a second an object spends on others. A rate of 0 sponsors nothing.
+/// How much gas per second an object spends on sponsoring calls. A rate of 0 sponsors nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Rates {
-    /// On each member.
+    /// The rate for each member.
     pub member: u64,
-    /// On all guests together.
+    /// The rate for all guests together.
     pub guests: u64,
 }
 
 impl Default for Rates {
-    /// About five messages of a chat a second for each member, and twenty for all guests.
+    /// The default rates pay for about five chat messages per second for each member, and twenty
+    /// for all guests together.
     fn default() -> Rates {
         Rates { member: 1_000_000, guests: 4_000_000 }
     }
 }
 
-/// Why a call is not paid for. The texts are part of outcomes, and so of the network's rules.
+/// Why a call cannot be paid for. The error texts become part of operations' outcomes, so changing
+/// them changes the network's rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Shortage {
-    /// The caller has chosen to pay, and has too little.
+    /// The caller has chosen to pay, and has too little gas.
     #[error(
         "your key has too little gas in this shard. Anybody can buy it more with `smt-node object \
          fund --gas`. Then repeat the call"
     )]
     CallerEmpty,
-    /// The object has too little.
+    /// The object has too little gas.
     #[error(
         "the object has too little gas. Anybody can buy it more with `smt-node object fund \
          --gas`, or a caller can pay with its own. Then repeat the call"
@@ -127,13 +138,13 @@ pub enum Shortage {
 }
 
 impl Shortage {
-    /// Whether it passes by itself.
+    /// Whether a rate is used up, in which case the shortage ends by itself after a while.
     #[must_use]
     pub fn is_rate(self) -> bool {
         matches!(self, Shortage::MemberRate | Shortage::GuestRate)
     }
 
-    /// The word by which programs know it.
+    /// Returns the machine-readable name under which programs see this shortage.
     #[must_use]
     pub fn word(self) -> &'static str {
         if self.is_rate() { "rate_used_up" } else { "no_gas" }
@@ -141,7 +152,8 @@ impl Shortage {
 }
 
 impl Prices {
-    /// The gas that an amount buys, rounded down. `None` if no balance can be so large.
+    /// Returns the gas that `amount` buys, rounded down, or `None` if that is more than a gas
+    /// balance can hold.
     #[must_use]
     pub fn gas_for(&self, amount: Amount) -> Option<u64> {
         u128::from(amount.0)
@@ -151,7 +163,7 @@ impl Prices {
             .ok()
     }
 
-    /// The amount that buys so much gas, rounded up. `None` if no amount is so large.
+    /// Returns the price of `gas`, rounded up, or `None` if the price does not fit an `Amount`.
     #[must_use]
     pub fn price_of_gas(&self, gas: u64) -> Option<Amount> {
         u128::from(gas)

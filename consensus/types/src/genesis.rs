@@ -1,4 +1,5 @@
-//! Genesis: a network's shape, its committees and its money.
+//! The genesis file, which defines a network: its shards, committees, first balances, rules and
+//! limits.
 
 mod predecessor;
 
@@ -17,19 +18,19 @@ use crate::{
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io;
 
-/// Deepest hierarchy: 3^9 = 19,683 shards.
+/// The greatest depth of the shard hierarchy, which gives 3^9 = 19,683 shards.
 pub const MAX_LEVEL: u8 = 9;
 
-/// Most seats of a network.
+/// The greatest number of seats in all committees of a network.
 pub const MAX_SEATS: usize = 19_683 * MAX_REPLICAS;
 
-/// Most accounts a genesis file names.
+/// The greatest number of accounts in a genesis file.
 pub const MAX_GENESIS_ACCOUNTS: usize = 1 << 22;
 
-/// Longest genesis file, in bytes.
+/// The greatest size of a genesis file, in bytes.
 pub const MAX_GENESIS_BYTES: usize = 512 << 20;
 
-/// Most bytes of a genesis file that an endpoint sends in one reply.
+/// The greatest number of bytes of a genesis file that an endpoint sends in one reply.
 pub const GENESIS_PART_BYTES: usize = 1 << 20;
 
 /// Bytes of a verifying key in a genesis: ark-groth16's compressed form, for one public input.
@@ -46,7 +47,7 @@ pub struct VerifyingKeys {
 }
 
 impl VerifyingKeys {
-    /// One key after the other, as light clients get them.
+    /// Concatenates the keys, which is the form in which light clients receive them.
     #[must_use]
     pub fn concat(&self) -> Vec<u8> {
         self.step.iter().chain(self.join.iter().flatten()).copied().collect()
@@ -70,7 +71,7 @@ impl VerifyingKeys {
 /// Bytes of the shielded pool's verifying key, as the host function `groth16_verify` takes it.
 pub const POOL_KEY_BYTES: usize = 576;
 
-/// What a genesis says about its network's one shielded pool. The pool's address follows from it
+/// The parameters of the network's only shielded pool. The pool's address is derived from them
 /// (`docs/internals/pool.md`).
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct NamedPool {
@@ -82,19 +83,20 @@ pub struct NamedPool {
     pub proving_key: Digest,
 }
 
-/// What a network is for, and with it under which keys the proofs of its state are verified.
+/// What a network is for. This also determines the keys under which proofs of its state are
+/// verified.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Purpose {
-    /// Money of its own. Its state is not proven.
+    /// A network with real money, whose state is not proven.
     Value,
-    /// Development (address prefix, faucet, printed keys). Anybody can make its keys, also the one
-    /// for proofs.
+    /// A development network, which has its own address prefix, a faucet and printed keys. Anybody
+    /// can derive its keys, including those for proofs.
     Development,
-    /// Money of its own, and proofs of its state under these keys, which have to be from
+    /// A network with real money, whose state is proven under these keys. They must come from setup
     /// ceremonies.
     Proven(Box<VerifyingKeys>),
-    /// Secret keys and worthless money. Its state is proven if it has keys for that, which one
-    /// person may have made.
+    /// A test network, with secret keys and worthless money. Its state is proven if it has
+    /// verifying keys, which a single person may have generated.
     Test(Option<Box<VerifyingKeys>>),
 }
 
@@ -102,15 +104,15 @@ pub enum Purpose {
 /// nothing for an open one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Access {
-    /// Everybody.
+    /// Everybody may see the state of objects.
     #[default]
     Open,
-    /// The nodes that the operators admit, and each object's owner.
+    /// Only the nodes that the operators admit, and an object's owner, may see the object's state.
     Closed,
 }
 
 impl Access {
-    /// From a flag.
+    /// Returns `Closed` if `is_closed` is set, and otherwise `Open`.
     #[must_use]
     pub fn closed_if(is_closed: bool) -> Access {
         if is_closed { Access::Closed } else { Access::Open }
@@ -126,14 +128,14 @@ impl BorshSerialize for Access {
     }
 }
 
-/// The genesis file's content; the file is its canonical bytes.
+/// The content of a genesis file. The file is the canonical encoding of this struct.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
 pub struct Genesis {
     /// The network's number.
     pub network: NetworkId,
-    /// What it is for.
+    /// What the network is for.
     pub purpose: Purpose,
-    /// h: there are 3^h shards.
+    /// The depth of the shard hierarchy: there are 3^level shards.
     pub level: u8,
     /// Length of an epoch, milliseconds.
     pub epoch_ms: u32,
@@ -143,24 +145,25 @@ pub struct Genesis {
     pub accounts: Bounded<(Address, Amount), MAX_GENESIS_ACCOUNTS>,
     /// The funded accounts that faucets pay from. A development network has one for each replica.
     pub faucets: Bounded<Address, MAX_SEATS>,
-    /// The rules it starts with.
+    /// The rules that the network starts with.
     pub rules: Rules,
-    /// The bounds of each shard, and prices.
+    /// The resource limits of each shard, and the prices.
     pub limits: Limits,
-    /// The accounts that collect the fees: a key of each shard, in shard order. Empty on a network
-    /// without prices.
+    /// The account that collects the fees in each shard, in shard order. Each belongs to a key and
+    /// lies in its shard. Empty on a network without prices.
     pub fee_accounts: Bounded<Address, 19_683>,
     /// Whether the network is open or closed.
     pub access: Access,
-    /// The name and decimals of its money, if it has them. They follow the byte 2.
+    /// The name and decimals of the network's money, if it has them. In the file, they follow the
+    /// tag byte 2.
     #[borsh(serialize_with = "write_currency")]
     pub currency: Option<Currency>,
-    /// Its shielded pool, if it has one. That follows the byte 3. A development network has a pool
-    /// even without this.
+    /// The network's shielded pool, if it has one. In the file, it follows the tag byte 3. A
+    /// development network has a pool even if this is `None`.
     #[borsh(serialize_with = "write_pool")]
     pub pool: Option<Box<NamedPool>>,
-    /// The network that it continues, if any. That ends the file, after the byte 4. Such a genesis
-    /// lists no `accounts`.
+    /// The network that this one continues after a restart, if any. In the file, it comes last,
+    /// after the tag byte 4. A genesis with a predecessor lists no `accounts`.
     #[borsh(serialize_with = "write_predecessor")]
     pub predecessor: Option<Box<Predecessor>>,
 }
@@ -180,7 +183,8 @@ fn write_predecessor<W: io::Write>(
     predecessor.as_ref().map_or(Ok(()), |predecessor| (4u8, predecessor).serialize(writer))
 }
 
-/// The byte that announces the next optional part of a genesis file, or `None` at its end.
+/// Reads the tag byte that announces the next optional part of a genesis file. Returns `None` at
+/// the end of the file.
 fn next_tag(reader: &mut impl io::Read) -> io::Result<Option<u8>> {
     let mut tag = [0];
     reader.read(&mut tag).map(|count| tag.first().copied().filter(|_| count == 1))
@@ -246,12 +250,13 @@ pub enum GenesisError {
     /// The bytes are not a genesis file.
     #[error("not a genesis file, or one that needs a newer release: {0}")]
     Decode(#[from] DecodeError),
-    /// A test network without the number of one, or another network with such a number.
+    /// A test network has a number outside the range for test networks, or another kind of network
+    /// has a number inside it.
     #[error("a {kind} network cannot have the number {network}, which is for {} networks", NetworkKind::of_number(*network))]
     Number {
         /// The network's number.
         network: NetworkId,
-        /// Its kind.
+        /// The network's kind.
         kind: NetworkKind,
     },
     /// A hierarchy deeper than [`MAX_LEVEL`].
@@ -274,7 +279,7 @@ pub enum GenesisError {
     /// The supply does not fit 64 bits.
     #[error("the sum of all balances exceeds 2^64 − 1")]
     Supply,
-    /// An epoch of zero milliseconds.
+    /// The epoch length is outside 20 ms to 1 h.
     #[error("an epoch of {0} ms is outside 20 ms to 1 h")]
     Epoch(u32),
     /// Rules that this program does not know.
@@ -325,8 +330,8 @@ impl Genesis {
         }
     }
 
-    /// The same network with other limits, for tests and measurements: nobody has the keys of its
-    /// fee accounts.
+    /// Replaces the limits, for tests and measurements. If the limits have prices, this also
+    /// generates fee accounts, for which nobody has the keys.
     #[must_use]
     pub fn with_limits(self, limits: Limits) -> Genesis {
         let addresses =
@@ -401,18 +406,22 @@ impl Genesis {
         self.access == Access::Closed
     }
 
-    /// Prefix of this network's addresses.
+    /// The prefix of this network's text addresses.
     #[must_use]
     pub fn hrp(&self) -> Hrp {
         self.kind().hrp()
     }
 
-    /// Everything but the keys: number, shape, order, supply, limits.
+    /// Checks everything except the committees' keys: the network number, the epoch length and
+    /// rules, the number of shards, the order of accounts, the supply, the limits and the fee
+    /// accounts.
     ///
     /// # Errors
     /// [`GenesisError`] naming the first fault.
     pub fn check_shape(&self) -> Result<(), GenesisError> {
-        // Users sign carelessly on a test network, and a signature names only the number.
+        // Keep test networks in their own range of numbers. Users sign carelessly on test networks,
+        // and a signature identifies its network only by number. If a network with real money had
+        // the same number, such a signature could be replayed there.
         let (network, kind) = (self.network, self.kind());
         if (kind == NetworkKind::Test) != (NetworkKind::of_number(network) == NetworkKind::Test) {
             return Err(GenesisError::Number { network, kind });
@@ -475,8 +484,8 @@ impl Genesis {
         self.predecessor.as_ref()?.starts.get(usize::try_from(shard.index()).ok()?).copied()
     }
 
-    /// Where the network's shielded pool is founded: on an ancestor, or else on this network, whose
-    /// genesis hash is `hash`.
+    /// Returns the network on which the shielded pool was founded: an ancestor if the pool was
+    /// taken over, and otherwise this network, whose genesis hash is `hash`.
     #[must_use]
     pub fn pool_origin(&self, hash: Digest) -> PoolOrigin {
         self.predecessor.as_ref().and_then(|old| old.pool).unwrap_or(PoolOrigin {
@@ -492,11 +501,13 @@ impl Genesis {
         hash::hash_of(Domain::GenesisFile, self)
     }
 
-    /// The genesis hash, from the root over the headers of epoch 0, the supply, and the hash of the
-    /// verifying keys (0 without any).
+    /// Computes the genesis hash. `root` is the Merkle root over the headers of epoch 0, `supply`
+    /// is the money supply, and `vk_hash` is the hash of the verifying keys, or 0 if there are
+    /// none.
     ///
-    /// It covers the file's digest. So a client that knows the hash can take these three from
-    /// anybody, and still verifies the file.
+    /// The genesis hash also covers the file's digest. So a client that knows the genesis hash can
+    /// verify a file with the three arguments from an untrusted source: if the file or any argument
+    /// is false, the hash does not match.
     #[must_use]
     pub fn hash(&self, root: &Field, supply: Amount, vk_hash: &Field) -> Field {
         let (high, low) = Field::from_digest_halves(&self.file_digest());
@@ -519,7 +530,8 @@ impl Genesis {
     }
 }
 
-/// An object cannot be a fee account: its program would never learn of the money.
+/// Whether `address` may be the fee account of `shard`. It must lie in that shard. It must not be
+/// an object, because the object's program would never be told of the fees that it receives.
 fn can_collect(shard: ShardAddress, address: &Address) -> bool {
     shard.contains(address) && !address.is_object()
 }

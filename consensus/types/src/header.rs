@@ -17,11 +17,12 @@ use crate::{Amount, DenseTime, Epoch, Lamport, NetworkId, Rules, ShardAddress};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::sync::LazyLock;
 
-/// Poseidon digests of headers by their BLAKE3 digests: 80 bytes each, for the newest of some
-/// hundred shards.
+/// Caches the Poseidon digests of headers under their BLAKE3 digests. An entry takes 80 bytes, and
+/// there is room for the newest headers of several hundred shards.
 static HASHED: LazyLock<Cache<Field>> = LazyLock::new(|| Cache::new(1024));
 
-/// {S, V, D} of one shard at one epoch. Epoch 0 is the genesis state and is not signed.
+/// A shard's state root, vector clock and dense timestamp after one epoch, which the specification
+/// calls {S, V, D}. The header of epoch 0 describes the genesis state and is not signed.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct SnapshotHeader {
     /// The network.
@@ -32,33 +33,36 @@ pub struct SnapshotHeader {
     pub epoch: Epoch,
     /// Digest of the previous epoch's header; zeros at epoch 0.
     pub predecessor: Digest,
-    /// S: commits to accounts, outbox, cursors and history.
+    /// The state root S, which commits to the accounts, outboxes, cursors and history.
     pub state: Digest,
     /// Sum of all balances of the shard.
     pub supply: Amount,
-    /// V: chain over the cut values, which name every batch and bit.
+    /// The vector clock V. It is stored as a hash chain over the values of all cuts, which together
+    /// list every batch and its applied payments.
     pub vector: Digest,
     /// Lamport stamp.
     pub lamport: Lamport,
-    /// D: dense time stamp.
+    /// The dense timestamp D.
     pub dense: DenseTime,
-    /// The committee that signs it: [`Committee::element`].
+    /// The committee that signs this header, as its [`Committee::element`].
     pub committee: Field,
-    /// The committee that signs the next header. A header that names another one is its committee's
-    /// last: it is *closing*.
+    /// The committee that signs the next header. If it differs from `committee`, this header is its
+    /// committee's last, and is called *closing*.
     pub next: Field,
-    /// The rules by which this state is read, and the next cut is made.
+    /// The version of the rules under which this state is read and the next cut is made.
     pub rules: Rules,
-    /// Reserved: 0.
+    /// Reserved for future use, and always 0.
     pub more: Field,
-    /// Per ancestor level and sibling triangle: value sent, received, newest epoch consumed.
+    /// The money that the shard has exchanged with the rest of the network. For each level and each
+    /// sibling triangle, it has the value sent, the value received, and the newest epoch whose
+    /// credits were consumed.
     pub levels: SierpinskiClock,
     /// Digest of the [`LinkChange`]s of this epoch.
     pub links: Digest,
 }
 
 impl SnapshotHeader {
-    /// The header of epoch 0, which genesis fixes and nobody signs.
+    /// Creates the header of epoch 0, which follows from genesis and is not signed.
     #[must_use]
     pub fn genesis(committee: &Committee, state: Digest, supply: Amount) -> SnapshotHeader {
         SnapshotHeader {
@@ -80,7 +84,8 @@ impl SnapshotHeader {
         }
     }
 
-    /// Whether it names `committee` as its signer, and has the form of a header of that shard.
+    /// Whether this header names `committee` as its signer, and is well formed for that committee's
+    /// network and shard. This does not verify signatures.
     #[must_use]
     pub fn is_of(&self, committee: &Committee) -> bool {
         self.network == committee.network()
@@ -91,29 +96,29 @@ impl SnapshotHeader {
             && self.levels.levels.len() == usize::from(self.shard.level())
     }
 
-    /// Whether it is the last header of its committee.
+    /// Whether this is the last header that its committee signs.
     #[must_use]
     pub fn is_closing(&self) -> bool {
         self.next != self.committee
     }
 
-    /// BLAKE3 digest: what ed25519 signs and what names a header.
+    /// Returns the BLAKE3 digest, which identifies the header and which the replicas sign with
+    /// ed25519.
     #[must_use]
     pub fn digest(&self) -> Digest {
         hash::hash_of(Domain::Header, self)
     }
 
-    /// Poseidon digest, the hash of its [`Leaf`]: what BabyJubJub signs and what the global root is
-    /// made of.
+    /// Returns the Poseidon digest, which is the hash of the header's [`Leaf`]. The replicas sign
+    /// it with BabyJubJub, and the global root is built from it.
     ///
-    /// Cost: some hundred microseconds, or one BLAKE3 hash for a header that this process has
-    /// hashed lately.
+    /// This takes a few hundred microseconds, or one BLAKE3 hash if the result is cached.
     #[must_use]
     pub fn poseidon(&self) -> Field {
         HASHED.get(&self.digest().0, || self.leaf().hash())
     }
 
-    /// What circuits see of it.
+    /// Returns the parts of this header that circuits read.
     #[must_use]
     pub fn leaf(&self) -> Leaf {
         let (level, index) = (u128::from(self.shard.level()), u128::from(self.shard.index()));
@@ -130,24 +135,25 @@ impl SnapshotHeader {
     }
 }
 
-/// A cursor or outbox that an epoch changed.
+/// The state of the two channels between this shard and another one, after an epoch in which at
+/// least one of them changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct LinkChange {
     /// The other shard.
     pub peer: ShardAddress,
-    /// Our outbox for it.
+    /// This shard's outbox: the credits that it has sent to `peer`.
     pub sent: Channel,
-    /// Our cursor on its outbox for us.
+    /// This shard's cursor: the credits from `peer` that it has consumed.
     pub received: Channel,
 }
 
-/// The changed links of an epoch, ascending by peer. Travel beside the header, which commits to
-/// their digest.
+/// The channels that changed in an epoch, in ascending order of peer shard. The list is sent
+/// alongside the header, which commits to its digest.
 #[derive(Clone, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub struct LinkChanges(pub Bounded<LinkChange, MAX_SOURCES>);
 
 impl LinkChanges {
-    /// What the header commits to.
+    /// Returns the digest that the header stores in `links`.
     #[must_use]
     pub fn digest(&self) -> Digest {
         hash::hash_of(Domain::Links, self)
@@ -159,7 +165,7 @@ impl LinkChanges {
         self.0.iter().find(|change| change.peer == peer)
     }
 
-    /// Peers ascend strictly.
+    /// Whether the peers are in strictly ascending order.
     #[must_use]
     pub fn is_well_formed(&self) -> bool {
         ascends(&self.0, |change| change.peer)

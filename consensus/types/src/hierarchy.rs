@@ -1,8 +1,9 @@
-//! The ternary Poseidon tree above the shards: its root over one leaf per shard, and paths in it.
+//! The ternary Poseidon tree above the shards, whose root is the network's *global root*, and paths
+//! in that tree.
 //!
-//! Leaves are in shard order (the word as a number), a node is Poseidon(child 0, child 1, child 2),
-//! and with h levels there are 3^h leaves; with none the root is the one leaf. It makes the global
-//! root (leaves: Poseidon digests of headers).
+//! There is one leaf per shard, the Poseidon digest of its header, in the order of the shards'
+//! indices. An inner node is Poseidon(child 0, child 1, child 2), and the subtree below it is a
+//! *triangle*. A tree of h levels has 3^h leaves. With h = 0, the only leaf is the root.
 
 use crate::clock::MAX_DRIFT_US;
 use crate::codec::Bounded;
@@ -11,38 +12,40 @@ use crate::{ShardAddress, SnapshotHeader, genesis::MAX_LEVEL};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::sync::LazyLock;
 
-/// Nodes by a hash of their children. Only the path above a changed shard is new in the next cut.
+/// Caches inner nodes under a BLAKE3 hash of their children. From one global cut to the next, only
+/// the nodes above a changed shard are new.
 static NODES: LazyLock<Cache<Field>> = LazyLock::new(|| Cache::new(1024));
 
-/// Length of a round of the hierarchy in microseconds: one epoch or, if epochs are short, up to
-/// eight that make a second.
+/// Returns the length of a *round*, the interval between two global cuts, in microseconds. A round
+/// is one epoch or, if epochs are short, as many as fit into a second, up to eight.
 #[must_use]
 pub fn round_us(epoch_us: u64) -> u64 {
     let epochs = 1_000_000_u64.checked_div(epoch_us).unwrap_or(1).clamp(1, 8);
     epoch_us.max(1).saturating_mul(epochs)
 }
 
-/// Whether a shard's time is so far ahead of a wall clock that its stamps do not tell which round a
-/// header belongs to.
+/// Whether a shard's timestamp is so far ahead of the wall clock that it cannot be used to assign a
+/// header to a round.
 #[must_use]
 pub fn is_ahead(stamp_us: u64, now_us: u64) -> bool {
     stamp_us > now_us.saturating_add(MAX_DRIFT_US)
 }
 
-/// The root over `leaves`; `None` if there are not exactly 3^`level` of them, or for more than 9
-/// levels. Cost: (3^level − 1) / 2 hashes of three elements, less those that this process
-/// remembers.
+/// Computes the root over `leaves`. Returns `None` unless `level` is at most 9 and there are
+/// exactly 3^`level` leaves. This costs (3^level − 1) / 2 Poseidon hashes, less those that are
+/// cached.
 #[must_use]
 pub fn global_root(level: u8, leaves: &[Field]) -> Option<Field> {
     Tree::new(level, leaves)?.root(ShardAddress::ROOT)
 }
 
-/// The roots of all triangles, by the length of their words. 48 bytes a shard.
+/// The whole tree, as one row of nodes per level, starting at the root. It takes 48 bytes per
+/// shard.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tree(Vec<Vec<Field>>);
 
 impl Tree {
-    /// The tree over `leaves`, under the conditions of [`global_root`].
+    /// Builds the tree over `leaves`. Returns `None` in the same cases as [`global_root`].
     #[must_use]
     pub fn new(level: u8, leaves: &[Field]) -> Option<Tree> {
         let rows = std::iter::successors(Some(row(level, leaves)?), |row| {
@@ -76,7 +79,7 @@ pub fn root_over(headers: &[SnapshotHeader]) -> Option<Field> {
 pub struct GlobalPath {
     /// The shard.
     pub shard: ShardAddress,
-    /// Per level, leaf side first, the two siblings in order.
+    /// The two siblings at each level, in address order, from the leaf up to the root.
     pub siblings: Bounded<[Field; 2], { MAX_LEVEL as usize }>,
 }
 
@@ -123,7 +126,7 @@ fn row(level: u8, leaves: &[Field]) -> Option<Vec<Field>> {
     fits.then(|| leaves.to_vec())
 }
 
-/// The node above three children. Cost: a Poseidon hash, unless this process remembers it.
+/// Computes the parent of three nodes. This costs one Poseidon hash, unless the result is cached.
 #[must_use]
 pub fn node_above(children: &[Field; 3]) -> Field {
     let mut name = blake3::Hasher::new();

@@ -1,4 +1,4 @@
-//! Small numbers that must not be swapped for one another.
+//! Newtypes for the protocol's small numbers, so that the compiler keeps them apart.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
@@ -28,7 +28,8 @@ macro_rules! number {
 }
 
 number! {
-    /// Which network a signature is for; chosen in genesis, part of every payment and every header.
+    /// The number of a network. Genesis chooses it, and every payment and header includes it, so
+    /// that a signature is valid only on that network.
     NetworkId(u32)
 }
 number! {
@@ -40,7 +41,8 @@ number! {
     Epoch(u64)
 }
 number! {
-    /// An attempt to agree on one epoch's cut; the proposer changes with it.
+    /// The number of an attempt to agree on one epoch's cut. Each view has a different proposer
+    /// than the one before.
     View(u32)
 }
 number! {
@@ -48,17 +50,17 @@ number! {
     Seq(u64)
 }
 number! {
-    /// Which rules a network's snapshots are made by.
+    /// The version of the rules by which a network's snapshots are made.
     Rules(u16)
 }
 
 impl Rules {
     /// The first rules: payments and shared objects.
     pub const OBJECTS: Rules = Rules(1);
-    /// The same as [`Rules::OBJECTS`]. With them, node operators and tests can practise a change of
-    /// rules while objects run.
+    /// Rules that behave exactly like [`Rules::OBJECTS`]. They let node operators and tests
+    /// practise a change of rules while objects are running.
     pub const DRILL: Rules = Rules(2);
-    /// The newest that this program knows.
+    /// The newest rules that this release supports.
     pub const NEWEST: Rules = Rules::DRILL;
 }
 
@@ -72,8 +74,8 @@ number! {
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
 )]
 pub enum Phase {
-    /// "I saw this proposal and it is valid."
+    /// The voter has seen the proposal and found it valid.
     Prepare,
-    /// "I saw q prepares for it."
+    /// The voter has seen a quorum of prepare votes for the proposal.
     Commit,
 }

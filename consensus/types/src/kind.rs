@@ -18,11 +18,11 @@ use std::str::FromStr;
 /// What a network's keys and money are worth.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum NetworkKind {
-    /// Anybody can derive its keys.
+    /// Anybody can derive the network's keys.
     Development,
-    /// Its keys are secret, and its money is worthless.
+    /// The network's keys are secret, and its money is worthless.
     Test,
-    /// Its keys are secret, and its money is real.
+    /// The network's keys are secret, and its money is real.
     Value,
 }
 
@@ -46,7 +46,7 @@ impl NetworkKind {
         }
     }
 
-    /// The prefix of its addresses.
+    /// The prefix of text addresses on this kind of network.
     #[must_use]
     pub const fn hrp(self) -> Hrp {
         match self {
@@ -56,7 +56,7 @@ impl NetworkKind {
         }
     }
 
-    /// The numbers of such networks.
+    /// The range of network numbers that is reserved for this kind.
     #[must_use]
     pub const fn numbers(self) -> RangeInclusive<u32> {
         match self {
@@ -66,7 +66,8 @@ impl NetworkKind {
         }
     }
 
-    /// The kind that a number belongs to. 0 counts as value, which calls for the most care.
+    /// Returns the kind whose range contains `network`. The number 0 is in no range and counts as a
+    /// network of value, which is the most cautious assumption.
     #[must_use]
     pub fn of_number(network: NetworkId) -> NetworkKind {
         NetworkKind::ALL
@@ -75,10 +76,10 @@ impl NetworkKind {
             .unwrap_or(NetworkKind::Value)
     }
 
-    /// One of its numbers, chosen by random bits or by a hash.
+    /// Maps `bits`, which are random or from a hash, to a network number in this kind's range.
     #[must_use]
     pub fn number_from(self, bits: u32) -> NetworkId {
-        // Each range ends with all bits that it may use.
+        // The last number of each range has the form 2ⁿ − 1, so it serves as a mask.
         let (first, last) = self.numbers().into_inner();
         let bits = bits & last;
         NetworkId(if bits < first { bits | first } else { bits })

@@ -1,36 +1,42 @@
-//! What a shard spends on objects at most, and what things cost. Genesis names both. Also the size
-//! limits that several records share.
+//! A network's limits and prices, which its genesis sets: how many resources a shard spends on
+//! objects at most, and what payments and storage cost. This file also has the size limits that
+//! several records share.
+//!
+//! *Fuel* measures the computation of a call. A shard meters fuel and stored bytes with two token
+//! buckets, whose refill rates are its *budgets*.
 
 use crate::Amount;
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::ops::RangeInclusive;
 
-/// Longest message, in bytes.
+/// The greatest size of a message between replicas, in bytes.
 pub const MAX_MESSAGE_BYTES: usize = 4 << 20;
 
-/// Most shards of a network.
+/// The greatest number of shards in a network.
 pub const MAX_SHARDS: usize = 19_683;
 
-/// Most shards with which one shard exchanges credits: 26 in its district, and two for each of the
-/// six levels above.
+/// The greatest number of shards with which one shard exchanges credits directly. They are the 26
+/// other shards in its district (a triangle of 27 shards), and two more for each of the six levels
+/// above the district.
 pub const MAX_SOURCES: usize = 38;
 
 /// The highest [`Limits::arrivals_max`].
 pub const MAX_ARRIVALS: u32 = 1 << 16;
 
-/// Bytes of a unit of storage.
+/// The size of one unit of storage, in bytes.
 pub const UNIT_BYTES: u64 = 64 << 10;
 
 /// The bounds of each shard of a network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Limits {
-    /// Fuel that all objects of a shard use together in a second of the log's time, until its
-    /// operators choose other [`Budgets`].
+    /// The fuel that all objects of a shard may use together per second, as measured by the
+    /// timestamps of log entries. This is the initial rate, and the shard's operators can later
+    /// choose other [`Budgets`].
     pub fuel_per_second: u64,
-    /// Bytes that their entries store in such a second.
+    /// The bytes that a shard's log entries may store per second, as measured by their timestamps.
     pub bytes_per_second: u64,
-    /// Payments and messages that wait to be delivered to its objects, at most [`MAX_ARRIVALS`].
-    /// Any more go back to their senders.
+    /// The greatest number of payments and messages that may wait for delivery to a shard's
+    /// objects. Further ones are returned to their senders. The limit is at most [`MAX_ARRIVALS`].
     pub arrivals_max: u32,
     /// What payments and storage cost. Without prices both are free.
     pub prices: Option<Prices>,
@@ -48,11 +54,12 @@ pub struct Prices {
     pub units_max: u32,
 }
 
-/// The rates of a shard's two buckets. A quorum of its operators can change them.
+/// The rates at which a shard's buckets of fuel and of bytes refill. A quorum of the shard's
+/// operators can change them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct Budgets {
-    /// How often they have been changed; 0 for those of the genesis. A change must have the next
-    /// number, so it is made only once.
+    /// How often the budgets have been changed since genesis. Each change must carry the next
+    /// number, so that it cannot be applied twice.
     pub number: u32,
     /// See [`Limits::fuel_per_second`].
     pub fuel_per_second: u64,
@@ -64,11 +71,11 @@ pub struct Budgets {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{name} is {got}, but must be between {} and {}", allowed.start(), allowed.end())]
 pub struct OutOfRange {
-    /// Which one, in words.
+    /// The name of the limit or price, in words.
     pub name: &'static str,
-    /// Its value.
+    /// The value that was given.
     pub got: u64,
-    /// What it may be.
+    /// The range of allowed values.
     pub allowed: RangeInclusive<u64>,
 }
 
@@ -77,18 +84,18 @@ fn within(name: &'static str, got: u64, allowed: RangeInclusive<u64>) -> Result<
 }
 
 impl Budgets {
-    /// Checks that a shard can work with them.
+    /// Checks that both rates are within the range that a shard can work with.
     ///
     /// # Errors
     /// The first rate that is out of its range.
     pub fn check(&self) -> Result<(), OutOfRange> {
-        // A call may overdraw the buckets, so even the lowest rates run every call. The shard then
-        // pauses until they have recovered.
+        // Even the lowest rates are enough for any call, because a call may take more than the
+        // buckets hold. The shard then pauses its objects until the buckets have refilled.
         within("the fuel per second", self.fuel_per_second, 1_000_000..=100_000_000_000)?;
         within("the number of bytes per second", self.bytes_per_second, 64 << 10..=1 << 30)
     }
 
-    /// Whether they can replace the budgets that a shard has.
+    /// Whether these budgets may replace `old`: they must have the next number, and valid rates.
     #[must_use]
     pub fn follow(&self, old: &Budgets) -> bool {
         old.number.checked_add(1) == Some(self.number) && self.check().is_ok()
@@ -96,7 +103,7 @@ impl Budgets {
 }
 
 impl Prices {
-    /// The deposits for all units of a shard together.
+    /// Returns the total deposit that it takes to occupy all storage units of a shard.
     #[must_use]
     pub fn cost_of_all(&self) -> u128 {
         let units_below = |sixteenths: u32| {
@@ -110,7 +117,7 @@ impl Prices {
 }
 
 impl Limits {
-    /// For a network that strangers use.
+    /// The default limits and prices of a network that strangers can use.
     pub const PUBLIC: Limits = Limits {
         fuel_per_second: 100_000_000,
         bytes_per_second: 4 << 20,
@@ -142,7 +149,7 @@ impl Limits {
         self.prices.map_or(Amount::ZERO, |prices| prices.fee)
     }
 
-    /// Checks that a network with this supply can work with them.
+    /// Checks that a network with this money `supply` can work with these limits and prices.
     ///
     /// # Errors
     /// The first value that is out of its range.
@@ -154,9 +161,10 @@ impl Limits {
             1..=MAX_ARRIVALS.into(),
         )?;
         let Some(Prices { fee, unit_price, units_max }) = self.prices else { return Ok(()) };
-        // Without a fee accounts have no bound, and with the whole supply as fee nobody can pay.
+        // Without a fee, anybody could create accounts without bound. With the whole supply as the
+        // fee, nobody could pay.
         within("the fee", fee.0, 1..=supply.0.saturating_sub(1))?;
-        // It doubles sixteen times.
+        // Leave room for the price to double sixteen times.
         within("the price of a unit", unit_price.0, 1..=u64::MAX >> 16)?;
         within("the number of units", units_max.into(), 1..=1 << 20)
     }

@@ -1,4 +1,14 @@
-//! The log of ordered operations: entries and votes, and how epoch cuts and shard states name them.
+//! The log that orders a shard's operations on shared objects: its entries and votes, and how epoch
+//! cuts and shard states refer to it.
+//!
+//! One replica, the *sequencer*, groups *items* into hash-linked *entries*, and the committee votes
+//! on each entry. A cut appoints the sequencer, whose *term* lasts until a later cut appoints
+//! another.
+//!
+//! Programs get random seeds, which clients must not be able to compute and on which all replicas
+//! must agree. The entry's digest cannot be the source, because proofs reveal it. The ordinary
+//! fields of the entry's header can be guessed. The sequencer's signature is secret, but a faulty
+//! sequencer could give each replica a different one. So the header has a *salt* for this purpose.
 
 use crate::codec::{Bounded, ascends};
 use crate::committee::{Committee, MAX_REPLICAS};
@@ -11,15 +21,15 @@ use crate::{
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// Most items of an entry.
+/// The greatest number of items in an entry.
 pub const MAX_ENTRY_ITEMS: u16 = 1_024;
 
-/// The `call` of an [`Item::Due`] that does the next step of its object's upgrade. Calls have
-/// numbers from 1.
+/// The special `call` of an [`Item::Due`] that runs the next step of its object's upgrade. Ordinary
+/// calls are numbered from 1.
 pub const UPGRADE_STEP: u64 = 0;
 
-/// An entry of a shard's log. The digest names the whole log up to it, since each entry names the
-/// one before.
+/// A reference to an entry of a shard's log. Each entry includes the digest of the one before, so
+/// the digest identifies the whole log up to this entry.
 #[derive(
     Clone,
     Copy,
@@ -34,13 +44,13 @@ pub const UPGRADE_STEP: u64 = 0;
     BorshDeserialize,
 )]
 pub struct LogPoint {
-    /// Its position, from 1; 0 before the first entry.
+    /// The entry's position, from 1. It is 0 for an empty log.
     pub position: u64,
-    /// Its digest; zeros before the first entry.
+    /// The entry's digest. It is all zeros for an empty log.
     pub entry: Digest,
 }
 
-/// How an epoch cut leaves the log. The default is that of genesis.
+/// The state of the log after an epoch cut. The default value is the state at genesis.
 #[derive(
     Clone,
     Copy,
@@ -61,34 +71,37 @@ pub struct LogHead {
     pub term: Epoch,
     /// The replica that puts operations in order.
     pub sequencer: ReplicaIndex,
-    /// How patient replicas are with the sequencer: they wait 250 ms · 2^patience.
+    /// The exponent of the sequencer's timeout: replicas wait 250 ms · 2^patience before they
+    /// suspect it.
     pub patience: u8,
 }
 
-/// One number for each item of the log: position · 1,024 + index.
+/// Returns the *ordinal* of an item, which identifies it in the whole log: its entry's position ·
+/// 1,024 + its index in the entry.
 #[must_use]
 pub fn ordinal(position: u64, index: u16) -> u64 {
     position.saturating_mul(MAX_ENTRY_ITEMS.into()).saturating_add(index.into())
 }
 
-/// Position and index of an ordinal.
+/// Splits an ordinal into the entry's position and the item's index in that entry.
 #[must_use]
 pub fn position_of(ordinal: u64) -> (u64, u16) {
     const ITEMS: u64 = MAX_ENTRY_ITEMS as u64;
     (ordinal / ITEMS, u16::try_from(ordinal % ITEMS).unwrap_or(0))
 }
 
-/// What an entry orders. The sequencer adds the last two by itself. They change nothing if the
-/// state has nothing for them to do.
+/// One piece of work in a log entry. Clients submit operations, and the sequencer adds `Deliver`
+/// and `Due` items by itself. Those two have no effect if there is nothing for them to do.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub enum Item {
     /// An operation. Tag 0.
     Operation(SignedOperation),
-    /// Moves payments and messages that cuts have brought for objects into the queues of these
-    /// objects, or returns them. It also returns those that have waited too long in a queue. Tag 1.
+    /// Delivers the payments and messages for objects that cuts have accepted. Each is moved into
+    /// its object's queue, or is returned to its sender. The item also returns any that have waited
+    /// too long in a queue. Tag 1.
     Deliver {
-        /// The last of those cuts. A replica must have executed it before it votes for the entry or
-        /// runs it.
+        /// The last cut whose payments and messages are delivered. A replica must have executed
+        /// this cut before it votes for the entry or runs it.
         epoch: Epoch,
     },
     /// Runs the first call in an object's queue, if its time has come. Tag 2.
@@ -101,7 +114,7 @@ pub enum Item {
 }
 
 impl Item {
-    /// The signed operation, if it is one.
+    /// Returns the signed operation, if this item is one.
     #[must_use]
     pub fn signed(&self) -> Option<&SignedOperation> {
         match self {
@@ -110,7 +123,7 @@ impl Item {
         }
     }
 
-    /// The object that it calls.
+    /// Returns the object that this item calls, or `None` for a delivery.
     #[must_use]
     pub fn object(&self) -> Option<Address> {
         match self {
@@ -120,8 +133,8 @@ impl Item {
         }
     }
 
-    /// The id that its outcome has if it runs at `ordinal`. A delivery has one only if it returns
-    /// something.
+    /// Returns the id under which this item's outcome is recorded if it runs at `ordinal`. A
+    /// `Deliver` item has an outcome only if it returns a payment or message to its sender.
     #[must_use]
     pub fn id(&self, ordinal: u64) -> Option<OperationId> {
         match self {
@@ -136,7 +149,7 @@ impl Item {
     }
 }
 
-/// What a sequencer signs.
+/// The part of a log entry that the sequencer signs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct EntryHeader {
     /// The network.
@@ -147,13 +160,13 @@ pub struct EntryHeader {
     pub committee: Digest,
     /// The epoch whose cut appointed the sequencer.
     pub term: Epoch,
-    /// The replica that has made it.
+    /// The replica that made the entry.
     pub sequencer: ReplicaIndex,
     /// The entry's position, from 1.
     pub position: u64,
     /// Digest of the entry before; zeros for the first.
     pub before: Digest,
-    /// Root of the tree over the items, built as that of a batch.
+    /// The root of the Merkle tree over the items, which is built like a batch's tree.
     pub root: Digest,
     /// Number of items, 1 to [`MAX_ENTRY_ITEMS`].
     pub count: u16,
@@ -161,13 +174,14 @@ pub struct EntryHeader {
     pub lamport: Lamport,
     /// Dense stamp: the time that programs see.
     pub dense: DenseTime,
-    /// Bytes of the sequencer's choice that clients cannot guess, unlike the other fields.
+    /// Bytes that the sequencer chooses. Unlike the other fields, clients cannot guess them, so
+    /// they keep the entry's seed unpredictable.
     pub salt: Digest,
 }
 
 impl EntryHeader {
-    /// What the seeds of its calls are derived from. It does not follow from the digest, which
-    /// every proof of an account reveals.
+    /// Returns the value from which the random seeds of the entry's calls are derived. It cannot be
+    /// computed from the entry's digest, which every account proof reveals.
     #[must_use]
     pub fn seed(&self) -> Digest {
         hash::hash_of(Domain::OperationSeed, self)
@@ -194,7 +208,7 @@ pub struct SignedEntryHeader {
 pub struct Entry {
     /// Header and signature.
     pub signed: SignedEntryHeader,
-    /// What it orders.
+    /// The items, in the order in which they run.
     pub items: Bounded<Item, { MAX_ENTRY_ITEMS as usize }>,
 }
 
@@ -212,13 +226,14 @@ impl Entry {
         (ordinal(self.signed.header.position, 0)..=u64::MAX).zip(self.items.iter())
     }
 
-    /// Whether it delivers what a cut after that of `executed` has brought.
+    /// Whether this entry has a delivery from a cut later than `executed`. If so, a replica that
+    /// has executed only up to that cut must wait.
     #[must_use]
     pub fn needs_cut_after(&self, executed: Epoch) -> bool {
         self.items.iter().any(|item| matches!(item, Item::Deliver { epoch } if *epoch > executed))
     }
 
-    /// Count and root of the header are those of the items.
+    /// Whether the entry is not empty, and the header's count and root match its items.
     #[must_use]
     pub fn is_consistent(&self) -> bool {
         let header = &self.signed.header;
@@ -228,7 +243,8 @@ impl Entry {
     }
 }
 
-/// One replica's vote for an entry; one per (term, position, phase), ever.
+/// One replica's vote for an entry. A replica must never sign more than one vote per (term,
+/// position, phase).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct LogVote {
     /// Digest of the committee.
@@ -256,7 +272,7 @@ impl LogVote {
     }
 }
 
-/// q votes of one phase for one entry, voters ascending.
+/// A quorum of votes of one phase for one entry, in ascending order of voter.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct LogCertificate {
     /// Digest of the committee.
@@ -285,7 +301,8 @@ impl LogCertificate {
         })
     }
 
-    /// Whether a quorum of `committee` has signed it. Cost: a signature check a vote, in one batch.
+    /// Whether a quorum of distinct members of `committee` has signed this certificate. All
+    /// signatures are verified in one batch.
     #[must_use]
     pub fn is_signed(&self, committee: &Committee, checker: &dyn Checker) -> bool {
         let item = |vote: LogVote| {

@@ -1,12 +1,17 @@
-//! Logins: how a client proves its key to an endpoint.
+//! Logins, with which a client proves to an endpoint that it owns a key.
 //!
-//! Byte layout of a challenge (integers little endian): genesis hash 32 B · node 32 B · expiry u64.
-//! A login is the challenge · the client's key 32 B · length of the host u32 and that many bytes (≤
-//! 255). The client signs the hash of these bytes in [`Domain::Login`] with ed25519, and appends
-//! the 64-byte signature.
+//! The node issues a *challenge*. The client signs it together with its own key and the host name
+//! in the URL that it has dialled. The host name protects against a malicious endpoint that passes
+//! on another node's challenge: the client signs the malicious endpoint's host name, so the other
+//! node refuses the login.
 //!
-//! The client takes the host from the URL that it has dialled. So a foreign endpoint that relays a
-//! challenge gets a login for its own host, which the real node refuses.
+//! The byte layouts, with integers in little endian:
+//!
+//! - A challenge is the genesis hash (32 bytes), the node (32 bytes) and the expiry (u64).
+//! - A login is the challenge, the client's key (32 bytes), the length of the host name (u32) and
+//!   the host name (at most 255 bytes).
+//! - A signed login is the login, followed by the 64-byte ed25519 signature of its hash in
+//!   [`Domain::Login`].
 
 use crate::codec::Bounded;
 use crate::hash::{self, Digest, Domain};
@@ -16,10 +21,10 @@ use borsh::{BorshDeserialize, BorshSerialize};
 /// Length of a challenge, in bytes.
 pub const CHALLENGE_BYTES: usize = 32 + 32 + 8;
 
-/// Longest host name, in bytes.
+/// The greatest length of a host name, in bytes.
 pub const MAX_HOST_BYTES: usize = 255;
 
-/// Longest signed login, in bytes.
+/// The greatest size of a signed login, in bytes.
 pub const MAX_LOGIN_BYTES: usize = CHALLENGE_BYTES + 32 + 4 + MAX_HOST_BYTES + 64;
 
 /// What a node asks its clients to sign.
@@ -29,11 +34,12 @@ pub struct Challenge {
     pub genesis: [u8; 32],
     /// Identifies the node.
     pub node: [u8; 32],
-    /// The node refuses the login from this time on, microseconds since 1970.
+    /// The time from which the node refuses the login, in microseconds since 1970.
     pub expires_us: u64,
 }
 
-/// What a client signs: calls that carry this to `host` are mine.
+/// The statement that a client signs: calls that present this login to `host` are made by the owner
+/// of `key`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Login {
     /// The node's challenge.
@@ -45,7 +51,8 @@ pub struct Login {
 }
 
 impl Login {
-    /// `None` if `host` is too long.
+    /// Creates a login for `host`, which is converted to lower case. Returns `None` if `host` is
+    /// too long.
     #[must_use]
     pub fn new(challenge: Challenge, key: PublicKey, host: &str) -> Option<Login> {
         Some(Login {
@@ -74,6 +81,6 @@ impl Login {
 pub struct SignedLogin {
     /// The login.
     pub login: Login,
-    /// ed25519 over the 32 bytes of its id.
+    /// The ed25519 signature over the 32 bytes of the login's id.
     pub signature: Signature,
 }

@@ -1,5 +1,9 @@
-//! Messages between replicas. Each is authenticated by the signatures inside it; the sender matters
-//! only for the answer. All may be lost, repeated and reordered.
+//! The messages that replicas send each other.
+//!
+//! A message is authenticated by the signatures inside it, and its sender matters only as the
+//! address for an answer. Any message may be lost, duplicated or reordered, so replicas request
+//! what they lack with an [`Ask`]. In the comments on requests, "Answer:" lists the kinds of
+//! [`Message`] that are sent back.
 
 use crate::batch::Batch;
 use crate::codec::Bounded;
@@ -19,7 +23,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 
 pub use crate::limits::MAX_MESSAGE_BYTES;
 
-/// Most operations in one message.
+/// The greatest number of operations in one message.
 pub const MAX_OPERATIONS: usize = 1_024;
 
 /// A replica's position in the network.
@@ -27,21 +31,21 @@ pub const MAX_OPERATIONS: usize = 1_024;
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
 )]
 pub struct NodeId {
-    /// Its shard.
+    /// The replica's shard.
     pub shard: ShardAddress,
-    /// Its index in the shard's committee.
+    /// The replica's index in the shard's committee.
     pub replica: ReplicaIndex,
 }
 
 impl NodeId {
-    /// A follower: a replica without a seat in its shard's committee. No committee is large enough
-    /// for this index.
+    /// Returns the id of a follower of `shard`: a node that executes the shard's cuts but has no
+    /// seat in its committee. The index is 255, which no committee reaches.
     #[must_use]
     pub const fn follower(shard: ShardAddress) -> NodeId {
         NodeId { shard, replica: ReplicaIndex(u8::MAX) }
     }
 
-    /// Whether it has no seat, and so no vote.
+    /// Whether this node has no seat in the committee, and so no vote.
     #[must_use]
     pub const fn is_follower(&self) -> bool {
         self.replica.0 == u8::MAX
@@ -58,50 +62,56 @@ impl std::fmt::Display for NodeId {
     }
 }
 
-/// Why a voter left a bit at zero. Unsigned advice for the gateway.
+/// Why a voter did not accept a payment of a batch. This is unsigned advice for the gateway.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum VoteRefusal {
-    /// The payer's next seq here is lower: an earlier payment has not been applied yet.
+    /// The payer's next seq at the voter is lower, because an earlier payment has not been applied
+    /// there yet.
     SeqTooHigh(Seq),
-    /// The slot is passed already.
+    /// The voter has already moved past the payment's seq.
     SeqPassed(Seq),
-    /// The balance here does not cover it yet.
+    /// The payer's balance at the voter does not cover the payment yet.
     Unfunded,
-    /// Another payment holds the slot.
+    /// The voter has locked the slot (payer and seq) for this other payment.
     Locked(Box<SignedPayment>),
-    /// The voter holds a certificate for this payment already; it follows.
+    /// The voter already holds a certificate for this payment, and sends it after the vote.
     Certified,
-    /// The slot is frozen until the cut is decided.
+    /// The voter accepts no payment at this slot until the current cut is decided. This is also
+    /// the answer to a payment that is malformed or belongs to another shard.
     Frozen,
-    /// The batch header's clock is too far ahead: all bits are zero and the clock is not merged.
+    /// The batch header's timestamp is too far ahead. The voter accepts none of the payments, and
+    /// does not advance its clock to that timestamp.
     Clock,
 }
 
-/// A request for something that a replica lacks. Replicas of any shard may answer, since answers
-/// carry their proof.
+/// A request for something that a replica lacks. A replica of any shard may answer, since answers
+/// carry their own proof.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub enum Ask {
-    /// The batch with this header digest, with every vote known for it. Answer: `Batch`,
+    /// Requests the batch with this header digest, and every vote known for it. Answer: `Batch`,
     /// `Certificate`.
     Batch(Digest),
-    /// Credits of a source for the asker's own shard, from number `first` up to `count`, without a
-    /// header. Answer: `Chain` with the last of them, from either shard.
+    /// Requests the credits numbered `first..count` that `source` has sent to the asker's shard,
+    /// without a header. A replica of either shard can serve them. Answer: a `Chain` with the
+    /// newest of these credits.
     Chain {
-        /// The shard that has issued them.
+        /// The shard that issued the credits.
         source: ShardAddress,
         /// The first number wanted.
         first: u64,
         /// The number after the last one wanted.
         count: u64,
     },
-    /// The decided cut and header of an epoch of the asker's own shard. Answer: `Decision`,
-    /// `Header`, and the newest `Header`, which shows how far the asker is behind.
+    /// Requests the decided cut and the header of an epoch of the asker's own shard. Answer:
+    /// `Decision`, `Header`, and the newest `Header`, from which the asker learns how far it is
+    /// behind.
     Cut(Epoch),
-    /// Headers of the asker's own shard from an epoch on, a bounded number. Answer: `Header`s;
-    /// where the first has no quorum yet, `HeaderSignature`.
+    /// Requests the headers of the asker's own shard from an epoch on. Answer: a bounded number of
+    /// `Header`s, or `HeaderSignature` if the first has no quorum yet.
     Headers(Epoch),
-    /// The newest header that lists the channel from one shard to another, and its credits from
-    /// number `first` on. Answer: `Credits` with the last of them, or only the `Header`.
+    /// Requests the credits that `source` has sent to `destination` from number `first` on, with
+    /// the newest header in whose epoch that channel changed. Answer: `Credits` with the newest of
+    /// these credits, or only the `Header`.
     Credits {
         /// The shard that paid.
         source: ShardAddress,
@@ -110,45 +120,49 @@ pub enum Ask {
         /// The first number wanted.
         first: u64,
     },
-    /// What has become of the credits of the asker's shard `of` that shard `by` does not seem to
-    /// have consumed. Answer: the newest `Header` of `by` that changed a channel between the two;
-    /// and `Ask::Credits`, if those are not consumed there.
+    /// Asks the shard `by` whether it has consumed the credits from the asker's shard `of`, which
+    /// it has not acknowledged yet. Answer: the newest `Header` of `by` that changed a channel
+    /// between the two shards. If `by` has not consumed the credits, it also requests them with an
+    /// `Ask::Credits`.
     Consumed {
         /// The shard that was paid.
         by: ShardAddress,
         /// The shard that paid.
         of: ShardAddress,
-        /// Credits that it has sent.
+        /// The number of credits that `of` has sent to `by`.
         sent: u64,
     },
-    /// The newest records that the asker has signed in the committee of genesis. Answer: `Records`,
-    /// from a member of that committee.
+    /// Requests the newest records that the asker itself has signed as a member of the genesis
+    /// committee. They show the asker whether its store has lost anything that it signed. Answer:
+    /// `Records`, from a member of that committee.
     Records,
-    /// What is known of the log in a term: entries from a position on, a bounded number, and the
-    /// newest quorums of votes. Answer: `LogCertificate`, `Entry`.
+    /// Requests the log of a term from a position on. Answer: a bounded number of `Entry` messages,
+    /// and the newest quorums of votes as `LogCertificate`s.
     Log(Epoch, u64),
-    /// Hand-overs that the asker lacks. It lists shards with the first epoch of their newest
-    /// committee that it knows; of the others it knows the committee of genesis. Answer:
-    /// `HandOver`s, a bounded number, those of listed shards first.
+    /// Requests the hand-overs (proofs of committee changes) that the asker lacks. The list tells
+    /// what the asker already knows: for each shard, the epoch in which its newest known committee
+    /// began. For a shard that is not listed, the asker knows only the genesis committee. Answer: a
+    /// bounded number of `HandOver`s, those of the listed shards first.
     HandOvers(Bounded<(ShardAddress, Epoch), MAX_SHARDS>),
-    /// As `Records`, in the later committee with this digest.
+    /// Requests the newest records that the asker itself has signed as a member of the committee
+    /// with this digest, which is later than the genesis committee. Answer: `Records`.
     RecordsIn(Digest),
-    /// The peer's wall clock; the number is the asker's own, in microseconds since 1970. Answer:
-    /// `Time`, from a member of its committee.
+    /// Requests the peer's wall clock. The number is the asker's own wall clock, in microseconds
+    /// since 1970. Answer: `Time`, from a member of the asker's committee.
     Time(u64),
 }
 
-/// A reading of a replica's wall clock. Nobody signs it: it counts only for the member that sends
-/// it.
+/// A reading of a replica's wall clock. It is not signed, so it counts only as the reading of the
+/// committee member that sent the message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Time {
-    /// The number in the request.
+    /// The asker's clock, copied from the request.
     pub asked_us: u64,
     /// The answering replica's clock, in microseconds since 1970.
     pub now_us: u64,
 }
 
-/// The newest records a peer holds that the asker has signed, signatures included.
+/// The newest records signed by the asker that a peer holds, with their signatures.
 #[derive(Clone, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub struct Records {
     /// The newest vote per gateway.
@@ -161,16 +175,17 @@ pub struct Records {
     pub cut_votes: Bounded<CutVote, 2>,
     /// The newest view change.
     pub view_change: Option<ViewChange>,
-    /// The newest batch (a gateway's own).
+    /// The header of the newest batch that the asker has made as a gateway.
     pub batch: Option<crate::evidence::SignedBatchHeader>,
     /// The newest vote on the log.
     pub log_vote: Option<LogVote>,
-    /// The newest log entry (a sequencer's own).
+    /// The header of the newest log entry that the asker has made as the sequencer.
     pub entry: Option<SignedEntryHeader>,
 }
 
 impl Records {
-    /// The committee that the first of them names.
+    /// Returns the digest of the committee that the first record present names, or `None` if there
+    /// are no records.
     fn committee(&self) -> Option<Digest> {
         let named = [
             self.votes.first().map(|vote| vote.committee),
@@ -186,13 +201,14 @@ impl Records {
     }
 }
 
-/// One message.
+/// A message from one replica to another.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Message {
-    /// A gateway's batch, to be voted on; with the gateway's own vote where one more is a quorum,
-    /// so that each voter has a certificate at once.
+    /// A gateway's batch, to be voted on. If two votes are a quorum, the gateway attaches its own
+    /// vote, so that each voter has a certificate as soon as it votes.
     Batch(Box<Batch>, Option<Box<Vote>>),
-    /// A vote, with advice for the zero bits: (index, why).
+    /// A vote. The list has the payments that the voter has not accepted, each with its index in
+    /// the batch and the reason.
     Vote(Box<Vote>, Bounded<(u16, VoteRefusal), 1024>),
     /// Votes for a batch.
     Certificate(Box<Certificate>),
@@ -204,12 +220,12 @@ pub enum Message {
     Proposal(Box<Proposal>),
     /// A cut vote.
     CutVote(Box<CutVote>),
-    /// A view change, with the prepared value it names.
+    /// A view change, with the value that its prepare certificate refers to, if it has one.
     ViewChange(Box<ViewChange>, Option<Box<crate::CutValue>>),
     /// A decided cut.
     Decision(Box<Decision>),
-    /// A replica's signature of its shard's header, with the header, so that two different ones are
-    /// evidence.
+    /// A replica's signature of its shard's header. The header is included, so that two such
+    /// messages for different headers of one epoch are evidence.
     HeaderSignature(Box<SignedHeader>),
     /// A certified header.
     Header(Box<CertifiedHeader>),
@@ -225,14 +241,14 @@ pub enum Message {
     Records(Box<Records>),
     /// Operations to be put into the log.
     Operations(Bounded<SignedOperation, MAX_OPERATIONS>),
-    /// An entry of the log, to be voted on; with the sequencer's own commit vote where one more is
-    /// a quorum.
+    /// An entry of the log, to be voted on. If two votes are a quorum, the sequencer attaches its
+    /// own commit vote.
     Entry(Box<Entry>, Option<Box<LogVote>>),
     /// A vote for an entry.
     LogVote(Box<LogVote>),
     /// A quorum of votes for an entry.
     LogCertificate(Box<LogCertificate>),
-    /// A committee of any shard has closed.
+    /// Proof that a committee of some shard has been succeeded by a new one.
     HandOver(Box<HandOver>),
     /// Answer to [`Ask::Time`].
     Time(Time),
@@ -271,8 +287,8 @@ impl Message {
         }
     }
 
-    /// Whether it names `committee`, or names none. Headers and hand-overs count as naming none:
-    /// their epoch says who signs them.
+    /// Whether this message names `committee`, or names no committee at all. Headers and hand-overs
+    /// count as naming none, because their epoch determines which committee signs them.
     #[must_use]
     pub fn is_of(&self, committee: &Committee) -> bool {
         let named = match self {

@@ -1,4 +1,4 @@
-//! Operations on shared objects, and what comes of them.
+//! Operations, which are signed calls of a shared object's methods, and their outcomes.
 //!
 //! Byte layout of an operation (all integers little endian): network u32 · object 32 B · caller's
 //! key 32 B · lane u64 · seq u64 · expiry u64 · fuel u64 · payer u8 · method u32 · length of the
@@ -14,20 +14,20 @@ use crate::{Address, NetworkId, Payer, PublicKey, Seq, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
 
-/// Most bytes of arguments.
+/// The greatest size of an operation's arguments, in bytes.
 pub const MAX_ARGUMENT_BYTES: usize = 64 << 10;
 
-/// Longest signed operation, in bytes.
+/// The greatest size of a signed operation, in bytes.
 pub const MAX_OPERATION_BYTES: usize = 4 + 32 + 32 + 4 * 8 + 1 + 4 + 4 + MAX_ARGUMENT_BYTES + 64;
 
-/// An operation runs at most so long before it expires, microseconds. That bounds how long a shard
-/// remembers its lane.
+/// How far in the future an operation's expiry may be when the operation runs, in microseconds.
+/// This bounds how long a shard has to remember the operation's lane.
 pub const LIFETIME_US: u64 = 600_000_000;
 
-/// The time that clients give an operation, microseconds.
+/// The time from signing an operation to its expiry that clients use, in microseconds.
 pub const CALL_US: u64 = 120_000_000;
 
-/// Most bytes of an answer.
+/// The greatest size of a method's answer, in bytes.
 pub const MAX_ANSWER_BYTES: usize = 256 << 10;
 
 /// Hash of an operation without its signature.
@@ -48,8 +48,8 @@ impl fmt::Display for OperationId {
     }
 }
 
-/// One sequence of a caller's operations at an object. They run in the order of their seqs, and
-/// lanes do not wait for each other.
+/// Identifies a *lane*: one sequence of a caller's operations at an object. The operations of a
+/// lane run in the order of their seqs, and lanes do not wait for each other.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
 )]
@@ -58,9 +58,9 @@ pub struct LaneId {
     pub object: Address,
     /// The caller's public key.
     pub caller: [u8; 32],
-    /// The number that the caller has drawn.
+    /// The lane's number, which the caller has chosen at random.
     pub lane: u64,
-    /// Who pays for its operations.
+    /// Whose gas pays for the lane's operations.
     pub payer: Payer,
 }
 
@@ -72,26 +72,28 @@ impl LaneId {
     }
 }
 
-/// What a caller signs: call `method` of `object` as operation number `seq` of my `lane`, unless it
-/// has expired.
+/// A call of `method` on `object`, which the caller signs. It runs as operation number `seq` of the
+/// caller's `lane`, unless it has expired.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Operation {
     /// The network.
     pub network: NetworkId,
-    /// The object. Its shard is that of the address.
+    /// The object to call. Its address determines the shard.
     pub object: Address,
     /// The caller's key.
     pub caller: PublicKey,
-    /// Its lane: a random number, so that two clients with one key never meet.
+    /// The number of the lane. It is random, so that two clients with the same key do not compete
+    /// for seqs.
     pub lane: u64,
-    /// Its number in the lane, from 0, without gaps.
+    /// The operation's number in its lane, from 0, without gaps.
     pub seq: Seq,
-    /// From this time of the log on it can never run, microseconds since 1970.
+    /// The operation's expiry, in microseconds since 1970. The operation cannot run in a log entry
+    /// that is stamped at this time or later.
     pub expires_us: u64,
-    /// Most fuel that it may use.
+    /// The most fuel that the operation may use.
     pub fuel: u64,
-    /// Whose gas pays for it. A network without prices charges nobody. Operations with different
-    /// payers are in different lanes.
+    /// Whose gas pays for the operation. A network without prices charges nobody. Operations with
+    /// different payers are in different lanes.
     pub payer: Payer,
     /// The method's id.
     pub method: u32,
@@ -106,7 +108,7 @@ impl Operation {
         OperationId(hash::hash_of(Domain::Operation, self))
     }
 
-    /// Its lane.
+    /// Returns the id of this operation's lane.
     #[must_use]
     pub fn lane_id(&self) -> LaneId {
         LaneId {
@@ -117,14 +119,14 @@ impl Operation {
         }
     }
 
-    /// Whether it may run at this time of the log: before it expires, and at most [`LIFETIME_US`]
-    /// before.
+    /// Whether the operation may run at the log time `time_us`: it must not have expired, and must
+    /// expire within [`LIFETIME_US`].
     #[must_use]
     pub fn is_timely(&self, time_us: u64) -> bool {
         (1..=LIFETIME_US).contains(&self.expires_us.saturating_sub(time_us))
     }
 
-    /// Signs with the caller's key. Whoever calls this makes sure that `key` is the caller's.
+    /// Signs the operation. This does not check that `key` belongs to the operation's `caller`.
     #[must_use]
     pub fn sign(self, key: &crate::crypto::SecretKey) -> SignedOperation {
         let signature = key.sign(self.id().0.as_bytes());
@@ -141,40 +143,41 @@ pub struct SignedOperation {
     pub signature: Signature,
 }
 
-/// Why an operation has changed nothing.
+/// Why an operation failed.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
 )]
 pub enum Cause {
-    /// The program has refused it, and says why. Tag 0.
+    /// The program refused the operation, and the failure has its reason. Tag 0.
     Refused,
     /// The program has no such method. Tag 1.
     UnknownMethod,
     /// The arguments are not those of the method. Tag 2.
     InvalidArguments,
-    /// It needs more fuel than it brings. Tag 3.
+    /// The operation ran out of fuel. Tag 3.
     OutOfFuel,
-    /// The program has panicked: the text says where. Tag 4.
+    /// The program panicked, and the failure's text has the location. Tag 4.
     Panicked,
-    /// The engine has stopped it: too deep a recursion, say. Tag 5.
+    /// The engine stopped the program, for example because of too deep a recursion. Tag 5.
     Trapped,
-    /// Another program has called an object that is being upgraded. Operations wait instead. Tag 6.
+    /// A program called an object that is being upgraded. Operations that address such an object
+    /// directly wait instead of failing. Tag 6.
     Upgrading,
 }
 
-/// An operation that has failed. It has used its seq and changed nothing else.
+/// The failure of an operation. A failed operation uses up its seq and changes nothing else.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Failure {
-    /// Why.
+    /// Why the operation failed.
     pub cause: Cause,
-    /// For [`Cause::Refused`], the program's own word for it.
+    /// For [`Cause::Refused`], the program's own machine-readable name for the error.
     pub kind: String,
-    /// For people.
+    /// A description for people.
     pub text: String,
 }
 
 impl Failure {
-    /// The word by which programs and receipts know it.
+    /// Returns the machine-readable name under which programs and receipts report this failure.
     #[must_use]
     pub fn word(&self) -> &str {
         match self.cause {
@@ -192,45 +195,47 @@ impl Failure {
 /// An event: the object that has emitted it, its name, and its value.
 pub type Event = (Address, String, Vec<u8>);
 
-/// What came of an operation: the answer of its method, or why it failed.
+/// The outcome of an operation: its method's answer, or why it failed.
 pub type Outcome = Result<Vec<u8>, Failure>;
 
-/// What is kept of an operation beside its outcome, for clients. The history commits only to the
-/// events.
+/// The details that a node keeps for clients about an operation, besides its outcome. Of these, the
+/// shard's history commits only to the events.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Notes {
     /// Events for clients that follow the objects.
     pub events: Vec<Event>,
-    /// The first nested call of each other object. The operation is listed under these objects too.
+    /// The calls that the operation's programs made to other objects, with only the first call to
+    /// each. Nodes use them to list the operation in the activity of those objects too.
     pub calls: Vec<NestedCall>,
-    /// Lines for people.
+    /// The program's log output, for people.
     pub log: String,
-    /// Payments, messages and replies that it has sent, in order.
+    /// The payments, messages and replies that the operation has sent, in order.
     pub sent: Vec<Credit>,
-    /// What was called, if it came from the object's queue.
+    /// The call that ran, if it came from the object's queue instead of a signed operation.
     pub due: Option<DueCall>,
-    /// The gas that it has cost, with its postage and whatever was prepaid. 0 on a network without
-    /// prices.
+    /// The gas that the operation has cost, including the postage of its messages and any prepaid
+    /// gas. It is 0 on a network without prices.
     pub gas: u64,
 }
 
-/// A call within an operation that has succeeded.
+/// A call from one object to another, within an operation that has succeeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct NestedCall {
     /// The object that was called.
     pub object: Address,
-    /// Who has called it.
+    /// The address that made the call.
     pub caller: Address,
     /// The method's id.
     pub method: u32,
 }
 
-/// A call that nobody has signed.
+/// A call that runs from an object's queue, without a signed operation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct DueCall {
-    /// The message or reply that has caused it. `None` if the object has scheduled it.
+    /// The message or reply that caused the call, or `None` if the object scheduled the call
+    /// itself.
     pub credit: Option<Credit>,
-    /// The method's id. 0 if the program has none for this payment or reply.
+    /// The method's id, or 0 if the program has no method for this payment or reply.
     pub method: u32,
     /// The arguments.
     pub arguments: Vec<u8>,

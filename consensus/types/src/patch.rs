@@ -1,4 +1,6 @@
-//! Patches, which turn one answer of a watched getter into the next.
+//! Patches, which save bandwidth when a client watches a getter, a read-only method of an object.
+//! Instead of each new answer, the node sends a patch that turns the previous answer into the new
+//! one.
 //!
 //! A patch is a series of steps, each of which appends to the new answer. Numbers are big-endian.
 //!
@@ -6,40 +8,48 @@
 //! | --- | --- |
 //! | `0`, offset (`u32`), length (`u32`) | copy this range of the previous answer |
 //! | `1`, length (`u32`), bytes | insert these bytes |
+//!
+//! Patches compare bytes instead of decoded values. So the node need not know the answer's type,
+//! and a list item that has moved costs as little as an unchanged one. The drawback is that a
+//! client must decode the whole answer again.
 
 use crate::operation::MAX_ANSWER_BYTES;
 
 const COPY: u8 = 0;
 const INSERT: u8 = 1;
 
-/// No patch is longer than one that inserts the longest answer.
+/// The greatest size of a patch, which is that of a single insertion of the longest answer.
 const MAX_PATCH_BYTES: usize = MAX_ANSWER_BYTES + 5;
 
-/// The previous answer is indexed in blocks of so many bytes.
+/// The size in bytes of the blocks in which the previous answer is indexed.
 const BLOCK: usize = 8;
 
-/// A shorter copy would save less than its step and the next insertion cost.
+/// The shortest range that is worth copying, in bytes. A copy splits an insertion in two, so it
+/// adds the headers of two steps to the patch. A shorter copy would not save enough to pay for
+/// them.
 const COPY_MIN: usize = 16;
 
 /// The bit of a frame's first number that holds [`Frame::has_more`].
 const MORE: u64 = 1 << 63;
 
-/// A binary WebSocket message of topic `answer`: these fields in order.
+/// A binary WebSocket message of the topic `answer`. Its bytes are the subscription id, the ordinal
+/// and the patch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Frame<'a> {
-    /// Whether the next notification belongs to the same change. It takes the highest bit of the
-    /// id.
+    /// Whether the next notification belongs to the same change. On the wire, this is the highest
+    /// bit of the subscription id.
     pub has_more: bool,
     /// Id of the subscription.
     pub subscription: u64,
-    /// The state includes all operations up to this ordinal.
+    /// The answer reflects all operations up to this ordinal.
     pub ordinal: u64,
-    /// Applies to the answer of the subscription's previous frame, or at first to no bytes.
+    /// The patch to apply to the subscription's previous answer. The first frame's patch applies to
+    /// an empty answer.
     pub patch: &'a [u8],
 }
 
 impl Frame<'_> {
-    /// `None` if the message is too short.
+    /// Parses a WebSocket message. Returns `None` if it is too short.
     #[must_use]
     pub fn parse(message: &[u8]) -> Option<Frame<'_>> {
         let (subscription, rest) = message.split_first_chunk()?;
@@ -48,7 +58,7 @@ impl Frame<'_> {
         Some(Frame { has_more: first & MORE != 0, subscription: first & !MORE, ordinal, patch })
     }
 
-    /// The message.
+    /// Encodes the frame as a WebSocket message.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let first = if self.has_more { self.subscription | MORE } else { self.subscription };
@@ -56,8 +66,8 @@ impl Frame<'_> {
     }
 }
 
-/// The answer that `patch` makes of `old`. `None` if the patch is malformed, or the answer would be
-/// longer than any getter's.
+/// Applies `patch` to `old` and returns the new answer. Returns `None` if the patch is malformed,
+/// or if the result would be longer than an answer may be.
 #[must_use]
 pub fn apply(old: &[u8], mut patch: &[u8]) -> Option<Vec<u8>> {
     if patch.len() > MAX_PATCH_BYTES {
@@ -79,7 +89,7 @@ pub fn apply(old: &[u8], mut patch: &[u8]) -> Option<Vec<u8>> {
     Some(new)
 }
 
-/// The patch that turns anything into `new`.
+/// Returns a patch that inserts all of `new`, so that it applies to any previous answer.
 #[must_use]
 pub fn whole(new: &[u8]) -> Vec<u8> {
     let mut patch = Vec::new();
@@ -87,8 +97,9 @@ pub fn whole(new: &[u8]) -> Vec<u8> {
     patch
 }
 
-/// A patch that turns `old` into `new`. It is never longer than [`whole`], and takes linear time
-/// whatever the bytes are.
+/// Computes a patch that turns `old` into `new`, by indexing the blocks of `old` in a hash table
+/// and looking up each position of `new` in it. The patch is never longer than [`whole`], and takes
+/// linear time for any input.
 #[must_use]
 #[expect(
     clippy::indexing_slicing,
@@ -98,7 +109,8 @@ pub fn whole(new: &[u8]) -> Vec<u8> {
 pub fn between(old: &[u8], new: &[u8]) -> Vec<u8> {
     let mut offsets = vec![0; (old.len() / 2).next_power_of_two()];
     let mask = offsets.len() - 1;
-    // The first of equal blocks wins, because the longest copy can follow it.
+    // Index in reverse, so that the first of several equal blocks wins. The longest copy can start
+    // there.
     for (index, block) in old.as_chunks().0.iter().enumerate().rev() {
         offsets[hash(*block) & mask] = index * BLOCK;
     }
@@ -114,8 +126,9 @@ pub fn between(old: &[u8], new: &[u8]) -> Vec<u8> {
                 patch.push(COPY);
                 put_number(&mut patch, from + start - at);
                 put_number(&mut patch, end - start);
-                // Items of a list resemble each other, so this may have been the wrong one. The
-                // block around the first byte that differs leads to the right one.
+                // The items of a list resemble each other, so this copy may have matched the start
+                // of the wrong item. Resume the search a little before the mismatch. A block that
+                // includes the first differing byte then matches only the right item.
                 (done, at) = (end, end - BLOCK);
             }
         }
@@ -132,6 +145,7 @@ fn hash(block: [u8; BLOCK]) -> usize {
     .unwrap_or(0)
 }
 
+/// Returns the length of the common prefix of two byte sequences.
 fn common<'a>(left: impl Iterator<Item = &'a u8>, right: impl Iterator<Item = &'a u8>) -> usize {
     left.zip(right).take_while(|(left, right)| left == right).count()
 }

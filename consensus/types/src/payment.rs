@@ -1,4 +1,5 @@
-//! A payment and its slot.
+//! Payments, their ids and their memos. A payment occupies a *slot*: its payer's account, together
+//! with a sequence number (seq).
 //!
 //! Byte layout of a payment (all integers little endian): network u32 · payer key 32 B · seq u64 ·
 //! payee address 32 B · amount u64 · memo length u32 and that many bytes (≤ 64, or a
@@ -12,27 +13,28 @@ use crate::{Address, Amount, Canonical, NetworkId, PublicKey, Seq, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
 
-/// Longest memo, in bytes.
+/// The greatest size of a plain memo, in bytes.
 pub const MAX_MEMO_BYTES: usize = 64;
 
-/// Most bytes of the arguments of a message, and of its answer.
+/// The greatest size of the arguments of a message to an object, and of the answer to it, in bytes.
 pub const MAX_SENT_BYTES: usize = 1024;
 
-/// Longest memo that is a call.
+/// The greatest size of a memo that calls a method, in bytes.
 pub const MAX_CALL_BYTES: usize = 1 + 4 + MAX_SENT_BYTES;
 
-/// Longest signed payment, in bytes.
+/// The greatest size of a signed payment, in bytes.
 pub const MAX_PAYMENT_BYTES: usize = 4 + 32 + 8 + 32 + 8 + 4 + MAX_CALL_BYTES + 8 + 64;
 
-/// The first byte of a call. No UTF-8 text contains it.
+/// The first byte of a memo that is a call. UTF-8 never contains this byte, so a text cannot be
+/// mistaken for a call.
 const CALL_MARK: u8 = 0xff;
 
-/// What a payer tells the payee: up to [`MAX_MEMO_BYTES`] free bytes, or a call if the payee is an
-/// object.
+/// Data from the payer for the payee: up to [`MAX_MEMO_BYTES`] arbitrary bytes, or a method call if
+/// the payee is an object.
 pub type Memo = Bounded<u8, MAX_CALL_BYTES>;
 
-/// The memo that calls a method of the payee: the byte 0xFF, the method as a u32, and the
-/// arguments. `None` if those are too long.
+/// Builds the memo that calls a method of the payee: the byte 0xFF, the method as a u32, and the
+/// arguments. Returns `None` if the arguments are too long.
 #[must_use]
 pub fn call_memo(method: u32, arguments: &[u8]) -> Option<Memo> {
     Bounded::new([&[CALL_MARK], &method.to_le_bytes()[..], arguments].concat()).ok()
@@ -51,8 +53,7 @@ pub(crate) fn is_memo_for(payee: &Address, memo: &[u8]) -> bool {
         || (memo.len() <= MAX_CALL_BYTES && payee.is_object() && read_call(memo).is_some())
 }
 
-/// Hash of a payment without its signature: a second signature over the same payment is the same
-/// payment.
+/// The hash of a payment without its signature. So a payment that is signed twice still has one id.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
 pub struct PaymentId(pub Digest);
 
@@ -63,8 +64,8 @@ impl PaymentId {
         PaymentId(hash::hash_of(Domain::ObjectPayment, &(object, number)))
     }
 
-    /// The id of the reply to this payment. It hashes fewer bytes than [`PaymentId::of_message`],
-    /// so the two never meet.
+    /// Returns the id of the reply to this payment. It hashes fewer bytes than
+    /// [`PaymentId::of_message`], so the two kinds of id cannot collide.
     #[must_use]
     pub fn reply(&self) -> PaymentId {
         PaymentId(hash::hash_of(Domain::ObjectPayment, self))
@@ -94,36 +95,39 @@ pub struct Slot {
     pub seq: Seq,
 }
 
-/// What an owner signs: pay `amount` to `payee` as my payment number `seq`.
+/// An order to pay `amount` to `payee`, which the payer signs as its payment number `seq`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Payment {
     /// The network this payment is for.
     pub network: NetworkId,
-    /// The payer's key; the account paid from is its address.
+    /// The payer's key. The money comes from the account at this key's address.
     pub payer: PublicKey,
     /// The payer's payment number, from 0, without gaps.
     pub seq: Seq,
     /// Who is paid.
     pub payee: Address,
-    /// Base units.
+    /// The amount, in base units.
     pub amount: Amount,
     /// Free bytes for the payee, or a call.
     pub memo: Memo,
-    /// Any number. Wallets draw it at random, so that the receipt of an earlier payment with equal
-    /// terms never fits a new one, even if an endpoint has named an old seq.
+    /// An arbitrary number, which wallets choose at random so that each payment has its own id.
+    ///
+    /// Without it, a dishonest endpoint could give the wallet a seq that is already used. If the
+    /// new payment then equalled the old one at that seq, the endpoint could present the old
+    /// receipt as proof of the new payment.
     pub nonce: u64,
 }
 
-/// Why a payment is valid nowhere, whatever its payer owns.
+/// Why a payment is invalid, regardless of the payer's balance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FormError {
-    /// It pays nothing.
+    /// The amount is zero.
     #[error("the amount is 0")]
     AmountZero,
-    /// It pays its payer.
+    /// The payee is the payer.
     #[error("payer and payee are one account")]
     SelfPayment,
-    /// Its memo has so many bytes.
+    /// The memo is too long. The field is its length in bytes.
     #[error(
         "the memo has {0} bytes, at most {MAX_MEMO_BYTES} are allowed, or {MAX_CALL_BYTES} in a \
          call of an object"
@@ -131,7 +135,8 @@ pub enum FormError {
     MemoTooLong(usize),
 }
 
-/// Checks what a payment says of itself. Not checked: network, seq, signature and balance.
+/// Checks the rules of a payment that need no state: the amount is not zero, the payee is not the
+/// payer, and the memo is not too long. The network, seq, signature and balance are not checked.
 ///
 /// # Errors
 /// [`FormError`].
@@ -162,7 +167,8 @@ impl Payment {
         Payment { network, payer, seq, payee, amount, memo: Bounded::default(), nonce: 0 }
     }
 
-    /// [`check_form`] of this payment. `payer`: its payer's address, which takes a hash to compute.
+    /// Runs [`check_form`] on this payment. The caller passes the payer's address as `payer`,
+    /// because computing it costs a hash.
     ///
     /// # Errors
     /// [`FormError`].
@@ -170,7 +176,8 @@ impl Payment {
         check_form(payer, &self.payee, self.amount, &self.memo)
     }
 
-    /// The id: what the payer signs and what a slot is compared by.
+    /// Returns the payment's id. The payer signs it, and replicas compare it to detect two
+    /// different payments in one slot.
     #[must_use]
     pub fn id(&self) -> PaymentId {
         PaymentId(hash::hash_of(Domain::Payment, self))
@@ -206,8 +213,8 @@ impl SignedPayment {
         self.payment.payer.verify(self.payment.id().0.as_bytes(), &self.signature)
     }
 
-    /// Hash as a leaf of a batch tree; commits to the signature too, so that a bad one is evidence
-    /// against the gateway.
+    /// Returns this payment's leaf in a batch tree. The hash includes the signature, so that a
+    /// batch with an invalid signature is evidence against its gateway.
     #[must_use]
     pub fn leaf(&self) -> Digest {
         hash::hash(Domain::BatchLeaf, &self.to_bytes())

@@ -1,9 +1,13 @@
-//! Receipts: proof, checkable offline, that a payment is final.
+//! Receipts, which prove offline that a payment is final.
+//!
+//! A payment is final once a quorum of q replicas has signed that it applied the payment. Each
+//! signer also states its *open epoch*, the first epoch for which it had not yet signed a report.
+//! *Hand-overs* prove the changes of committee since genesis.
 //!
 //! Byte layout: batch header · signed payment · batch path · count u32 and that many applied parts
-//! {replica u8, bits, open epoch u64, signature 64 B} · count u32 and that many hand-overs. Exactly
-//! q parts, replicas ascending, every one with the payment's bit set; every byte is hashed or
-//! signed or fixed by a rule, so flipping any bit makes verification fail.
+//! {replica u8, bits, open epoch u64, signature 64 B} · count u32 and that many hand-overs. There
+//! must be exactly q parts, in ascending order of replica, each with the payment's bit set. Every
+//! byte is hashed, signed or fixed by a rule, so flipping any bit makes verification fail.
 
 use crate::batch::{BatchHeader, BatchPath};
 use crate::codec::{Bounded, ascends};
@@ -16,40 +20,40 @@ use crate::{Bitmap, Epoch, PaymentId, ReplicaIndex, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::sync::Arc;
 
-/// Longest receipt, in bytes.
+/// The greatest size of a receipt, in bytes.
 pub const MAX_RECEIPT_BYTES: usize = 8 * 1024 + MAX_HAND_OVERS * MAX_HAND_OVER_BYTES;
 
-/// One signer's part.
+/// One replica's applied record, without the fields that follow from the batch header.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct AppliedPart {
     /// The signer.
     pub replica: ReplicaIndex,
-    /// The bits it signed as applied.
+    /// The payments of the batch that the signer has applied.
     pub bits: Bitmap,
-    /// Its open epoch then.
+    /// The signer's open epoch at the time of signing.
     pub open_epoch: Epoch,
-    /// Its signature.
+    /// The signature of the applied record.
     pub signature: Signature,
 }
 
 /// Proof that a payment is final.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Receipt {
-    /// Header of the batch that carried it.
+    /// The header of the batch that contains the payment.
     pub header: BatchHeader,
     /// The payment.
     pub payment: SignedPayment,
-    /// Its path in the batch.
+    /// The payment's Merkle path in the batch.
     pub path: BatchPath,
-    /// q applied signatures.
+    /// The applied records of exactly one quorum.
     pub applied: Bounded<AppliedPart, MAX_REPLICAS>,
-    /// The hand-overs from genesis to the committee that signed, and the one that has closed that
-    /// committee, if it is known.
+    /// The hand-overs from genesis to the committee that signed the receipt. If that committee is
+    /// known to have closed since, its closing hand-over follows.
     pub hand_overs: Bounded<HandOver, MAX_HAND_OVERS>,
 }
 
-/// What a valid receipt shows. Comes only from [`Receipt::verify`], or from the history receipt of
-/// an archived payment.
+/// A payment that is proven to be final. It can only be obtained from [`Receipt::verify`], or by
+/// verifying the history receipt of an archived payment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct FinalPayment {
@@ -71,19 +75,21 @@ impl FinalPayment {
         &self.payment
     }
 
-    /// Its id.
+    /// The payment's id.
     #[must_use]
     pub fn id(&self) -> PaymentId {
         self.payment.payment.id()
     }
 
-    /// The first epoch of the committee that signed, and its last one if the receipt shows that.
+    /// The first epoch of the committee that signed the receipt, and that committee's last epoch if
+    /// the receipt proves it.
     #[must_use]
     pub fn served(&self) -> (Epoch, Option<Epoch>) {
         self.served
     }
 
-    /// The epoch whose cut holds it: the largest open epoch among the signatures.
+    /// The epoch whose cut includes the payment, which is the largest open epoch among the
+    /// signatures.
     #[must_use]
     pub fn epoch(&self) -> Epoch {
         self.epoch
@@ -94,7 +100,8 @@ impl FinalPayment {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ReceiptError {
-    /// Another network, shard or committee than the verifier's genesis names.
+    /// The receipt is for a network, shard or committee that does not follow from the verifier's
+    /// genesis.
     #[error("receipt is for another network, shard or committee")]
     Foreign,
     /// The payment is for another network.
@@ -106,7 +113,7 @@ pub enum ReceiptError {
     /// The payer's signature does not verify.
     #[error("payer's signature does not verify")]
     Payer,
-    /// Not exactly q distinct signers, ascending.
+    /// The receipt does not have exactly q distinct signers in ascending order.
     #[error(
         "receipt carries {got} applied signatures, exactly {want} in ascending order are needed"
     )]
@@ -133,11 +140,14 @@ pub enum ReceiptError {
 }
 
 impl Receipt {
-    /// Checks everything, starting from the committee of the payer's shard as genesis names it.
+    /// Verifies the whole receipt. `genesis` is the genesis committee of the payer's shard, from
+    /// which the hand-overs lead to the committee that signed.
+    ///
+    /// This costs q + 1 ed25519 verifications, the hashes of the path, and a header's signatures
+    /// for each hand-over.
     ///
     /// # Errors
-    /// [`ReceiptError`] naming the first fault. Cost: q + 1 ed25519 verifications, the path, and a
-    /// header's signatures for each hand-over.
+    /// [`ReceiptError`] naming the first fault.
     pub fn verify(
         &self,
         genesis: &Committee,
@@ -152,7 +162,9 @@ impl Receipt {
         let epoch = self.verify_signed_by(committee, checker)?;
         let closed =
             succession.hand_over_after(committee.since()).map(|hand_over| hand_over.header.epoch);
-        // What the closing cut holds may be signed as applied after it, with the next epoch open.
+        // Refuse signatures that a committee has made after it closed, but allow one extra epoch. A
+        // replica may apply a payment of the closing cut only after that cut, and its applied
+        // record then names the next epoch as open.
         if let Some(closed) = closed.filter(|closed| epoch.0 > closed.0.saturating_add(1)) {
             return Err(ReceiptError::Closed { epoch, closed });
         }
@@ -163,7 +175,8 @@ impl Receipt {
         })
     }
 
-    /// Returns the largest open epoch among the signatures.
+    /// Verifies the payment, its path and the applied records under `committee`. Returns the
+    /// largest open epoch among the signatures.
     fn verify_signed_by(
         &self,
         committee: &Committee,

@@ -1,21 +1,28 @@
-//! What a client needs to publish a program: the address of a shard's registry, its methods, and
-//! its limits.
+//! The interface of the *registry*, a built-in object in each shard that publishes programs,
+//! creates objects, and manages storage and gas. This file has the registry's address, its methods
+//! and its limits.
+//!
+//! A *holder* is a key or an object. Its *quota* is the storage that it may use, counted in
+//! *units*. A *family* is the addresses that share their first nine trits, and so are always in the
+//! same shard.
 
 use crate::crypto::Cache;
 use crate::{Address, Digest, Domain, ShardAddress, hash};
 use std::sync::LazyLock;
 
-/// Longest module, in bytes.
+/// The greatest size of a program's module, in bytes.
 pub const MAX_MODULE_BYTES: usize = 512 << 10;
 
-/// Bytes of a part of a module: what fits an operation.
+/// The size of the parts in which a module is uploaded, in bytes. One part fits into one operation.
 pub const PART_BYTES: usize = 64_000;
 
-/// The method of every object that runs a failed reply again. Its argument is the number of the
-/// pending message. Anybody may call it.
+/// The id of a method that every object has. If the object's program has failed while handling the
+/// reply to one of its messages, this method handles the reply again. Its argument is the number of
+/// that message. Anybody may call it.
 pub const RETRY: u32 = 0xFFFF_FF20;
 
-/// Methods of the registry. An object that owns others manages them with messages.
+/// The methods of the registry. An object that owns other objects manages them by calling these
+/// methods through messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u32)]
 pub enum RegistryMethod {
@@ -23,44 +30,47 @@ pub enum RegistryMethod {
     Upload = 1,
     /// `publish(program, parts)`.
     Publish = 2,
-    /// `create(program)`, `create(program, arguments)` with the bytes of the CBOR array for `init`,
-    /// or `create(program, arguments, near)` with an address whose family the object joins. It
-    /// answers the object's address. With prices, it moves the units that the object needs from the
-    /// caller's quota. A program may `call` this method.
+    /// Creates an object and returns its address. There are three forms: `create(program)`,
+    /// `create(program, arguments)` and `create(program, arguments, near)`. `arguments` are the
+    /// bytes of the CBOR array for `init`, and `near` is an address whose family the object joins.
+    ///
+    /// On a network with prices, the units that the object needs are moved from the caller's quota.
+    /// A program may `call` this method.
     Create = 3,
     /// `upgrade(object, program)`.
     Upgrade = 4,
     /// `cancel(object)`: ends an upgrade.
     Cancel = 5,
-    /// `seal(object)`: it keeps its program for ever.
+    /// `seal(object)`: makes the object keep its program forever.
     Seal = 6,
     /// `assign(object, units)`: moves free units from the caller's quota to an object's.
     Assign = 7,
     /// `release(holder, units)`: gives up free units of the caller or of the caller's object.
-    /// Answers the amount that is paid for them.
+    /// Returns the amount that is refunded for them.
     Release = 8,
     /// `remove(object)`: deletes an object in steps. Its units then go to the caller's quota.
     Remove = 9,
-    /// `remove_program(program)`: deletes the caller's parts of a program, and the program if the
-    /// caller has published it. If objects of others run it, it stays at their cost.
+    /// `remove_program(program)`: deletes the parts of a program that the caller has uploaded, and
+    /// the program itself if the caller has published it. If other owners' objects still run the
+    /// program, it stays at their cost.
     RemoveProgram = 10,
     /// `hand_over(object, owner)`: gives an object to another key, or to an object of its family.
     /// From then on the object's own quota pays for its program.
     HandOver = 12,
     /// `give_gas(holder, gas)`: moves gas from the caller's balance to that of a key or an object.
     GiveGas = 13,
-    /// `release_gas(holder)`: gives up all gas of the caller or of the caller's object. Answers the
-    /// amount that is paid for it.
+    /// `release_gas(holder)`: gives up all gas of the caller or of the caller's object. Returns the
+    /// amount that is refunded for it.
     ReleaseGas = 14,
     /// `set_rates(object, member, guests)`: sets how much gas a second the caller's object spends
     /// on each member and on all guests.
     SetRates = 15,
     /// `found(program, arguments, guests)`: creates a sealed object without an owner, which spends
-    /// `guests` gas a second on its guests. Its address follows from these three and the shard, so
-    /// its users need not trust the caller. It can never be destroyed.
+    /// `guests` gas per second on its guests. Its address is derived from the three arguments and
+    /// the shard, so its users need not trust the caller. The object can never be destroyed.
     Found = 16,
-    /// `storage(holder)`: a getter that answers the bytes which the holder may store, and the
-    /// deposit for the shard's next unit. That is 0 if no unit is for sale. A program may `call`
+    /// `storage(holder)`: a getter that returns how many bytes the holder may store, and the
+    /// deposit for the shard's next unit, which is 0 if no unit is for sale. A program may `call`
     /// this method.
     Storage = 17,
 }
@@ -71,7 +81,9 @@ pub fn program_hash(module: &[u8]) -> Digest {
     hash::hash(Domain::Program, module)
 }
 
-/// Finding them takes two hashes for each shard of the network, so they are remembered.
+/// Returns the addresses of the two built-in objects of `shard`: its table and its registry. They
+/// are found by hashing the numbers 0, 1, 2, … and taking the first two addresses that fall into
+/// the shard. That takes about two hashes per shard of the network, so the result is cached.
 fn built_in_objects(shard: ShardAddress) -> (Address, Address) {
     static FOUND: LazyLock<Cache<(Address, Address)>> = LazyLock::new(|| Cache::new(64));
     let address = move |number: u32| {

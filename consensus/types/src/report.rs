@@ -1,4 +1,8 @@
-//! Reports: what a replica has applied that no cut holds yet.
+//! Reports, in which a replica lists what it has applied that is not yet in a cut.
+//!
+//! A proposer forms an epoch's cut from the union of a quorum of reports. A *slot* is one seq of
+//! one payer, and is *contested* if the payer has signed two payments for it. A *source* is a shard
+//! that sends credits to this one.
 
 use crate::codec::{Bounded, ascends};
 use crate::committee::MAX_REPLICAS;
@@ -14,36 +18,37 @@ use borsh::{BorshDeserialize, BorshSerialize};
 
 pub use crate::limits::MAX_SOURCES;
 
-/// Most batches that a report lists. A replica applies payments only through the batches in its
-/// window, which is no larger.
+/// The greatest number of batches in a report. This always suffices, because a replica applies
+/// payments only from the batches in its window, which is no larger.
 pub const MAX_REPORT_BATCHES: usize = 2048;
 
-/// Most batches that a cut lists. A lying gateway can fill its part of each replica's window with
-/// other batches.
+/// The greatest number of batches in a cut. It allows for reports that have no batch in common,
+/// which is possible because a Byzantine gateway can send different batches to each replica.
 pub const MAX_CUT_BATCHES: usize = MAX_REPLICAS * MAX_REPORT_BATCHES;
 
-/// Most contested slots a report lists; the rest travel on to the next epoch. In large committees
-/// there may be room for fewer.
+/// The greatest number of contested slots in a report. Further ones wait for the next epoch. In a
+/// large committee, a report may have room for fewer.
 pub const MAX_CONTESTED: usize = 1024;
 
 /// Bytes that a contested slot takes in a report.
 pub const CONTESTED_BYTES: usize = 40;
 
-/// Bits of one batch, listed in order of (gateway, number, header).
+/// A selection of the payments of one batch. Lists of these are sorted by (gateway, number,
+/// header).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct BatchBits {
     /// The batch's gateway.
     pub gateway: ReplicaIndex,
     /// The batch's number.
     pub number: BatchNumber,
-    /// Digest of its header.
+    /// The digest of the batch's header.
     pub header: Digest,
-    /// The payments meant.
+    /// The selected payments.
     pub bits: Bitmap,
 }
 
 impl BatchBits {
-    /// What entries are ordered and joined by.
+    /// Returns the key that identifies the batch, by which lists are sorted and merged.
     #[must_use]
     pub fn key(&self) -> (ReplicaIndex, BatchNumber, Digest) {
         (self.gateway, self.number, self.header)
@@ -56,11 +61,11 @@ impl BatchBits {
 pub struct SourceCount {
     /// The source.
     pub source: ShardAddress,
-    /// The number of its credits up to this point.
+    /// The number of credits from the source up to this point.
     pub count: u64,
-    /// The epoch of a header of the source that commits to them.
+    /// The epoch of a header of the source that commits to these credits.
     pub epoch: Epoch,
-    /// The [chain](crate::credit::Channel::chain) over them.
+    /// The [chain](crate::credit::Channel::chain) hash over these credits.
     pub chain: Digest,
 }
 
@@ -70,7 +75,8 @@ impl From<SourceCount> for Descent {
     }
 }
 
-/// A replica's signed report for an epoch. Signing the first one closes the epoch for this replica.
+/// A replica's signed report for an epoch. Once a replica has signed its first report for an epoch,
+/// the payments that it applies count towards the next epoch.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Report {
     /// The network.
@@ -81,57 +87,64 @@ pub struct Report {
     pub committee: Digest,
     /// The epoch to be cut.
     pub epoch: Epoch,
-    /// The view it is made for; one report per (epoch, view).
+    /// The view that the report is for. A replica signs one report per (epoch, view).
     pub view: View,
     /// The reporter.
     pub replica: ReplicaIndex,
-    /// Digest of the value of cut `epoch` − 1, which this extends.
+    /// The digest of the previous epoch's cut value, which this report extends.
     pub base: Digest,
-    /// Applied bits that the base does not hold, ascending by [`BatchBits::key`].
+    /// The payments that the reporter has applied and that are in no cut up to `base`, in ascending
+    /// order of [`BatchBits::key`].
     pub bits: Bounded<BatchBits, MAX_REPORT_BATCHES>,
     /// Slots for which the reporter knows two payments, ascending.
     pub contested: Bounded<Slot, MAX_CONTESTED>,
     /// Credits that the reporter has verified and stored, and that the cut could consume. Ascending
     /// by source.
     pub sources: Bounded<SourceCount, MAX_SOURCES>,
-    /// The highest Lamport time among the base and the batches, source headers and entry named
-    /// here. A header that is far ahead does not count.
+    /// The highest Lamport time among the cut `base` and the records that this report names, which
+    /// are batches, headers of sources and a log entry. A header whose time is far ahead is
+    /// ignored.
     pub lamport: Lamport,
-    /// The highest dense time among them, and at least five seconds before the reporter's wall
-    /// clock.
+    /// The highest dense time of the base cut and of the records that this report names, but no
+    /// earlier than five seconds before the reporter's wall clock.
     pub dense: DenseTime,
     /// The newest log entry that the reporter has signed a commit vote for.
     pub log: LogPoint,
     /// Whether the reporter suspects that the log's sequencer has failed.
     pub doubt: bool,
-    /// What the reporter's operator has approved, ascending by canonical bytes.
+    /// The reconfigurations that the reporter's operator has approved, in ascending order of their
+    /// canonical bytes.
     pub approvals: Bounded<Reconfiguration, MAX_APPROVALS>,
     /// ed25519 over [`Report::digest`].
     pub signature: Signature,
 }
 
-/// Most bytes of a proposal's value and reports together. The rest of a message is for its view
-/// changes.
+/// The greatest size of a proposal's value and reports together, in bytes. The rest of a message is
+/// reserved for the proposal's view changes.
 pub const MAX_PROPOSED_BYTES: usize = MAX_MESSAGE_BYTES - (64 << 10);
 
-/// Bytes of a value beside its batches and sources, most of them for void slots.
+/// The bytes that are reserved for the part of a cut value other than its batches and sources. Most
+/// of them are for void slots.
 const VALUE_BYTES: usize = 64 << 10;
 
-/// Bytes of a report for each batch that it may list. That is twice what a batch takes without its
-/// bitmap, which leaves room for all else.
+/// The bytes of a report's size limit that are allotted to each batch. This is twice the size of a
+/// batch's entry without its bitmap, which leaves room for everything else in the report.
 const BATCH_BYTES: usize = 96;
 
 impl Report {
-    /// Most bytes of a report in a committee with this `quorum`. A proposal with so many reports,
-    /// their union, and the proposer's sources fits one message.
+    /// Returns the greatest size of a report in a committee with this `quorum`, in bytes.
+    ///
+    /// A proposal must fit into one message. It holds `quorum` reports, their union, which can be
+    /// as large again, and the proposer's list of sources. So the room is divided by
+    /// 2·`quorum` + 1.
     #[must_use]
     pub fn bytes_max(quorum: usize) -> usize {
         let parts = quorum.saturating_mul(2).saturating_add(1);
         (MAX_PROPOSED_BYTES - VALUE_BYTES).checked_div(parts).unwrap_or(0)
     }
 
-    /// Most batches that a report has room for in such a committee: [`MAX_REPORT_BATCHES`] up to 13
-    /// members, and 1,085 with 27.
+    /// Returns the greatest number of batches in a report of a committee with this `quorum`. That
+    /// is [`MAX_REPORT_BATCHES`] for up to 13 members, and 1,085 for 27.
     #[must_use]
     pub fn batches_max(quorum: usize) -> usize {
         (Report::bytes_max(quorum) / BATCH_BYTES).min(MAX_REPORT_BATCHES)
@@ -158,19 +171,21 @@ impl Report {
         )
     }
 
-    /// Whether it lists a slot as contested.
+    /// Whether this report lists `slot` as contested.
     #[must_use]
     pub fn lists(&self, slot: &Slot) -> bool {
         self.contested.binary_search(slot).is_ok()
     }
 
-    /// The credits of a source that it names.
+    /// Returns how far the reporter has verified the credits from `source`, if this report lists
+    /// that shard.
     #[must_use]
     pub fn source(&self, source: ShardAddress) -> Option<&SourceCount> {
         self.sources.get(self.sources.binary_search_by_key(&source, |point| point.source).ok()?)
     }
 
-    /// Lists ascend strictly, and bitmaps are not empty.
+    /// Whether all lists are in strictly ascending order, no bitmap is empty, and the reporter's
+    /// index is in range.
     #[must_use]
     pub fn is_well_formed(&self) -> bool {
         ascends(&self.bits, BatchBits::key)

@@ -1,7 +1,9 @@
-//! Changes of a shard's committee, rules and budgets, and the records by which anybody can follow
-//! them from genesis on.
+//! Changes of a shard's committee, rules and budgets, and the records that let anybody follow the
+//! committees from genesis on.
 //!
-//! A *seat* is an index of a committee. Its keys can be replaced; the number of seats stays.
+//! A *seat* is one position in a committee. Its keys can be replaced, but the number of seats is
+//! fixed. Replacing them *closes* the committee and begins a new one, and a *hand-over* is the
+//! signed proof of that change.
 
 use crate::codec::Bounded;
 use crate::committee::{Committee, CommitteeError, MAX_REPLICAS};
@@ -11,13 +13,13 @@ use crate::{Budgets, Epoch, PublicKey, ReplicaIndex, ReplicaKeys, Rules, Snapsho
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::sync::Arc;
 
-/// Most reconfigurations that a report approves.
+/// The greatest number of reconfigurations that one report may approve.
 pub const MAX_APPROVALS: usize = 4;
 
-/// Most hand-overs in the life of a shard. A receipt has room for all of them.
+/// The greatest number of hand-overs in the life of a shard. A receipt has room for all of them.
 pub const MAX_HAND_OVERS: usize = 256;
 
-/// Longest hand-over, in bytes.
+/// The greatest size of a hand-over, in bytes.
 pub const MAX_HAND_OVER_BYTES: usize = 10 << 10;
 
 /// New keys for a seat.
@@ -25,14 +27,14 @@ pub const MAX_HAND_OVER_BYTES: usize = 10 << 10;
 pub struct SeatChange {
     /// The seat.
     pub seat: ReplicaIndex,
-    /// Its ed25519 key until now.
+    /// The seat's current ed25519 key.
     pub old: PublicKey,
-    /// Its new keys. Whoever approves them checks their proof of possession.
+    /// The seat's new keys. A replica checks their proof of possession before it approves them.
     pub new: ReplicaKeys,
 }
 
-/// What the operators of a quorum can change. One cut announces it, and it holds after the next
-/// cut.
+/// A change that the operators of a quorum can make. One cut announces it, and it takes effect
+/// after the next cut.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Reconfiguration {
     /// The keys of a seat.
@@ -53,9 +55,12 @@ impl Reconfiguration {
         }
     }
 
-    /// The seat that has no say in it. In a committee of three that is the replaced one: a thief of
-    /// its key and an absent replica would be a quorum. Larger committees bear a thief as one of
-    /// their liars.
+    /// Returns the seat whose approval and signature do not count for this change, if any.
+    ///
+    /// In a committee of three, the seat that is being replaced does not count, because its key may
+    /// be stolen. The thief and one replica that has missed recent events would otherwise be a
+    /// quorum. A larger committee excludes nobody, because it tolerates the thief as one of its
+    /// Byzantine replicas.
     #[must_use]
     pub fn left_out(&self, committee: &Committee) -> Option<ReplicaIndex> {
         self.seat().filter(|_| committee.liars() == 0)
@@ -66,9 +71,9 @@ impl Reconfiguration {
 /// nine.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct HandOver {
-    /// The last header of the old committee. Its `next` names the new one.
+    /// The last header of the old committee. Its field `next` names the new committee.
     pub header: SnapshotHeader,
-    /// q signatures of the old committee.
+    /// The signatures of a quorum of the old committee.
     pub signatures: Bounded<HeaderSignature, MAX_REPLICAS>,
     /// The keys of all seats from the next epoch on.
     pub members: Bounded<ReplicaKeys, MAX_REPLICAS>,
@@ -81,7 +86,7 @@ pub enum SeatError {
     /// The header is not certified by the committee that it closes.
     #[error("the closing header is not certified by the committee before it")]
     Header(#[from] HeaderError),
-    /// The members are no committee.
+    /// The new members do not form a valid committee.
     #[error("the new members are no committee")]
     Members(#[from] CommitteeError),
     /// The members are not those that the header names, or differ from the old ones in more than
@@ -94,22 +99,23 @@ pub enum SeatError {
     /// A committee of three has closed with the signature of the replaced seat.
     #[error("seat {0} has signed its own replacement; in a committee of three both others must")]
     LeftOut(ReplicaIndex),
-    /// The seat does not exist, or has another key than the change replaces.
+    /// The seat does not exist, or its key is not the one that the change replaces.
     #[error("seat {0} does not have the key that is to be replaced")]
     OtherKey(ReplicaIndex),
-    /// A key never returns: stored approvals of its replacement would count again.
+    /// One of the new keys has been used in this shard before. A key must never return to a seat,
+    /// because the stored approvals that once replaced it would become valid again.
     #[error("a new key has served in this shard before; make a new one")]
     Served,
-    /// The shard has had [`MAX_HAND_OVERS`].
+    /// The shard has already had [`MAX_HAND_OVERS`] hand-overs.
     #[error("the shard has replaced {MAX_HAND_OVERS} seats, which is the limit")]
     TooMany,
 }
 
 impl HandOver {
-    /// The committee that it names. No signature is checked.
+    /// Builds the new committee from `members`, without verifying any signature.
     ///
     /// # Errors
-    /// [`SeatError`] if the members are not those of the header.
+    /// [`SeatError`] if the members are not the committee that the header names as next.
     pub fn successor(&self) -> Result<Committee, SeatError> {
         let header = &self.header;
         let since = header.epoch.next().ok_or(SeatError::Next)?;
@@ -118,20 +124,26 @@ impl HandOver {
         if next.element() == header.next { Ok(next) } else { Err(SeatError::Next) }
     }
 
-    /// Checks that it closes `old`, and returns the next committee.
+    /// Verifies that a quorum of `old` has signed this hand-over and that it replaces exactly one
+    /// seat. Returns the new committee. This costs one ed25519 and one BabyJubJub verification for
+    /// each member of the quorum.
     ///
     /// # Errors
-    /// [`SeatError`]. Cost: q ed25519 and q BabyJubJub verifications.
+    /// [`SeatError`] naming the first fault.
     pub fn verify(&self, old: &Committee, checker: &dyn Checker) -> Result<Committee, SeatError> {
         self.header.check_quorum(&self.signatures, old, checker)?;
         let next = self.successor()?;
         let mut replaced = old.indices().filter(|seat| old.keys(*seat) != next.keys(*seat));
-        let (Some(seat), None, true) =
-            (replaced.next(), replaced.next(), next.size() == old.size())
-        else {
+        let seat = replaced.next().ok_or(SeatError::Next)?;
+        let replaces_another_seat = replaced.next().is_some();
+        if replaces_another_seat || next.size() != old.size() {
             return Err(SeatError::Next);
-        };
-        if old.liars() == 0 && self.signatures.iter().any(|signature| signature.replica == seat) {
+        }
+        // A committee of three tolerates no Byzantine replica, and the replaced key may be stolen.
+        // So the quorum must consist of the other two seats.
+        let is_triad = old.liars() == 0;
+        let has_replaced_seat_signed = self.signatures.iter().any(|signed| signed.replica == seat);
+        if is_triad && has_replaced_seat_signed {
             return Err(SeatError::LeftOut(seat));
         }
         Ok(next)
@@ -147,13 +159,14 @@ pub struct Succession {
 }
 
 impl Succession {
-    /// The committee of genesis alone.
+    /// Creates a succession that has only the genesis committee.
     #[must_use]
     pub fn new(genesis: Arc<Committee>) -> Succession {
         Succession { closed: Vec::new(), newest: genesis }
     }
 
-    /// Follows `hand_overs` from the committee of genesis on.
+    /// Verifies `hand_overs` in order, starting from the genesis committee, and returns the
+    /// resulting succession.
     ///
     /// # Errors
     /// [`SeatError`] for the first one that does not close the committee before it.
@@ -167,7 +180,8 @@ impl Succession {
         Ok(succession)
     }
 
-    /// The same for hand-overs that were verified before they were stored. Stops where one is
+    /// Rebuilds a succession from stored hand-overs, without verifying their signatures again.
+    /// Stops at the first hand-over that does not continue the one before, as happens if one is
     /// missing.
     #[must_use]
     pub fn restore(
@@ -186,10 +200,10 @@ impl Succession {
         succession
     }
 
-    /// Adds the hand-over that closes the newest committee.
+    /// Verifies and appends the hand-over that closes the newest committee.
     ///
     /// # Errors
-    /// [`SeatError`]; nothing is changed then.
+    /// [`SeatError`], in which case the succession is unchanged.
     pub fn push(&mut self, hand_over: &HandOver, checker: &dyn Checker) -> Result<(), SeatError> {
         if self.closed.len() >= MAX_HAND_OVERS {
             return Err(SeatError::TooMany);
@@ -219,7 +233,8 @@ impl Succession {
         self.closed.iter().map(|(_, hand_over)| hand_over)
     }
 
-    /// The committee that signs the header of `epoch`, as far as is known.
+    /// Returns the committee that signs the header of `epoch`. For epochs after the last known
+    /// hand-over, that is the newest known committee.
     #[must_use]
     pub fn at(&self, epoch: Epoch) -> &Arc<Committee> {
         self.closing(epoch).map_or(&self.newest, |(committee, _)| committee)
@@ -231,11 +246,13 @@ impl Succession {
         self.closing(epoch).map(|(_, hand_over)| hand_over)
     }
 
+    /// Finds the closed committee that signed `epoch`, with its hand-over.
     fn closing(&self, epoch: Epoch) -> Option<&(Arc<Committee>, HandOver)> {
         self.closed.iter().find(|(_, hand_over)| hand_over.header.epoch >= epoch)
     }
 
-    /// The committee that follows the newest one from epoch `since` on, if `change` is made.
+    /// Builds the committee that would succeed the newest one from epoch `since` on, if `change`
+    /// were made.
     ///
     /// # Errors
     /// [`SeatError`] if the change cannot be made.

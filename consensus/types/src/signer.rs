@@ -1,8 +1,8 @@
-//! Traits between protocol code and signature schemes.
+//! The traits through which protocol code makes and verifies signatures.
 //!
-//! The daemon uses [`RealChecker`] and real secrets. The simulator puts a keyed hash behind the
-//! same two traits, because 200 seeds of real elliptic-curve arithmetic cost minutes and test
-//! nothing about the protocol.
+//! A node uses [`RealChecker`] and real secret keys. The simulator implements the same two traits
+//! with a keyed hash. Real elliptic-curve arithmetic would add minutes to 200 simulated runs, and
+//! would test nothing about the protocol.
 
 use crate::crypto::{Field, JubKeyCache, JubSecretKey, KeyCache, SecretKey};
 use crate::{
@@ -11,14 +11,15 @@ use crate::{
 
 /// Signs as one replica.
 pub trait Signer: Send {
-    /// Its ed25519 key.
+    /// Returns the replica's ed25519 public key.
     fn key(&self) -> PublicKey;
 
-    /// ed25519 over the 32 bytes of `digest`.
+    /// Signs the 32 bytes of `digest` with ed25519.
     fn sign(&self, digest: &Digest) -> Signature;
-    /// EdDSA-Poseidon on BabyJubJub over `message`.
+    /// Signs `message` with EdDSA-Poseidon on BabyJubJub.
     fn sign_jub(&self, message: &Field) -> JubSignature;
-    /// What it signs of a header with BabyJubJub, as [`Checker::header_message`].
+    /// Returns the message that is signed with BabyJubJub for `header`. It must agree with
+    /// [`Checker::header_message`].
     fn header_message(&self, header: &SnapshotHeader) -> Field {
         header.poseidon()
     }
@@ -28,7 +29,7 @@ pub trait Signer: Send {
 pub struct Keys(pub SecretKey, pub JubSecretKey);
 
 impl Keys {
-    /// Both from one seed.
+    /// Derives both secret keys from one seed.
     #[must_use]
     pub fn of(seed: [u8; 32]) -> Keys {
         Keys(SecretKey::from_seed(seed), JubSecretKey::from_seed(seed))
@@ -57,31 +58,34 @@ impl Signer for Keys {
 
 /// Checks signatures.
 pub trait Checker: Send + Sync {
-    /// ed25519, ZIP-215 rules.
+    /// Whether `signature` is a valid ed25519 signature of `digest`, under the ZIP-215 rules.
     fn check(&self, key: &PublicKey, digest: &Digest, signature: &Signature) -> bool;
-    /// EdDSA-Poseidon on BabyJubJub.
+    /// Whether `signature` is a valid EdDSA-Poseidon signature of `message` on BabyJubJub.
     fn check_jub(&self, key: &JubPublicKey, message: &Field, signature: &JubSignature) -> bool;
-    /// What is signed of a header with BabyJubJub: its Poseidon digest, which circuits can work
-    /// out. A stand-in may take a cheaper one.
+    /// Returns the message that is signed with BabyJubJub for `header`. By default this is the
+    /// header's Poseidon digest, which circuits can recompute. The simulator may use a cheaper
+    /// hash.
     fn header_message(&self, header: &SnapshotHeader) -> Field {
         header.poseidon()
     }
-    /// As [`Checker::check`], for the key of a committee's member: there are few of them, and they
-    /// sign all the time.
+    /// Verifies like [`Checker::check`], for the key of a committee member. Such keys are few and
+    /// sign constantly, so an implementation may precompute tables for them.
     fn check_member(&self, key: &PublicKey, digest: &Digest, signature: &Signature) -> bool {
         self.check(key, digest, signature)
     }
-    /// All of them, for many at once. The answer is that of single checks.
+    /// Whether all signatures are valid. An implementation may verify them as a batch, but must
+    /// agree with single checks.
     fn check_all(&self, items: &[(PublicKey, Digest, Signature)]) -> bool {
         items.iter().all(|(key, digest, signature)| self.check(key, digest, signature))
     }
-    /// Which of them are valid, in order. The answer is that of single checks.
+    /// Returns whether each signature is valid, in order. An implementation may verify them as a
+    /// batch, but must agree with single checks.
     fn check_each(&self, items: &[(PublicKey, Digest, Signature)]) -> Vec<bool> {
         items.iter().map(|(key, digest, signature)| self.check(key, digest, signature)).collect()
     }
 }
 
-/// The real schemes.
+/// A checker that uses the real signature schemes, without a cache.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct RealChecker;
 
@@ -102,23 +106,24 @@ impl Checker for RealChecker {
     }
 }
 
-/// The real schemes, and a bounded memory of keys: what a replica uses, which sees the same keys
-/// again and again.
+/// A checker that uses the real signature schemes, with bounded caches of keys. Replicas use it,
+/// because they see the same keys again and again.
 ///
-/// Answers what [`RealChecker`] answers.
+/// Its results are the same as those of [`RealChecker`].
 #[derive(Debug)]
 pub struct CachedChecker {
     keys: KeyCache,
     committees: JubKeyCache,
 }
 
-/// Keys of committees that are remembered: those of 27 shards with 9 replicas each, mostly; 1 MiB
-/// for them.
+/// The number of slots in the cache of committees' BabyJubJub keys. That holds most keys of 27
+/// shards with 9 replicas each, which take 1 MiB.
 const COMMITTEE_KEYS: usize = 1024;
 
 impl CachedChecker {
-    /// Remembers up to `keys` keys of payers and replicas, about 220 bytes each, allocated at once;
-    /// and what headers are checked with, 4 KiB for each member of a committee that has signed one.
+    /// Creates a checker that caches up to `keys` ed25519 keys of payers and replicas. They take
+    /// about 220 bytes each, which are allocated at once. Each committee member whose header
+    /// signature is verified adds 4 KiB.
     #[must_use]
     pub fn new(keys: usize) -> CachedChecker {
         CachedChecker { keys: KeyCache::new(keys), committees: JubKeyCache::new(COMMITTEE_KEYS) }
@@ -126,7 +131,7 @@ impl CachedChecker {
 }
 
 impl Default for CachedChecker {
-    /// 16,384 keys: 3.5 MB.
+    /// Creates a checker that caches 16,384 keys, in 3.5 MB.
     fn default() -> Self {
         CachedChecker::new(16_384)
     }

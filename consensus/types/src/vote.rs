@@ -1,8 +1,10 @@
-//! Votes, certificates and applied acknowledgements.
+//! Votes on batches of payments, certificates, and the records in which replicas confirm that they
+//! have applied payments.
 //!
-//! **Bits are counted one by one** ([`Certificate::certified`]): a payment is certified iff q
-//! distinct replicas set its bit. Different vote sets of one batch may certify different payments;
-//! a certificate is evidence for its bits only.
+//! A vote has one bit for each payment of the batch, and **each bit is counted separately**
+//! ([`Certificate::certified`]): a payment is certified iff a quorum of distinct replicas has set
+//! its bit. Different sets of votes for one batch may certify different payments, so a certificate
+//! says nothing about the payments that it does not certify.
 
 use crate::codec::Bounded;
 use crate::committee::{Committee, MAX_REPLICAS};
@@ -10,8 +12,8 @@ use crate::hash::{self, Digest, Domain};
 use crate::{BatchNumber, Bitmap, Epoch, ReplicaIndex, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// One replica's signed record about a batch: which of its payments it accepts. One per (gateway,
-/// number), ever.
+/// One replica's signed statement of which payments of a batch it accepts. A replica must never
+/// sign more than one vote per (gateway, number).
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Vote {
     /// Digest of the committee.
@@ -46,14 +48,15 @@ impl Vote {
 pub struct VotePart {
     /// The voter.
     pub replica: ReplicaIndex,
-    /// Its bits.
+    /// The payments that the voter accepts.
     pub bits: Bitmap,
-    /// Its signature.
+    /// The voter's signature.
     pub signature: Signature,
 }
 
 impl VotePart {
-    /// The vote that this is of, on the batch with header digest `header`.
+    /// Rebuilds the full vote from this part and the fields that a certificate stores only once.
+    /// `header` is the digest of the batch header.
     #[must_use]
     pub fn on(
         &self,
@@ -90,8 +93,8 @@ impl Certificate {
             .map(|part| part.on(self.committee, self.gateway, self.number, self.header))
     }
 
-    /// Voters ascend without repetition, belong to the committee, and all bitmaps have `count`
-    /// bits.
+    /// Whether the certificate names `committee`, its voters are members in strictly ascending
+    /// order, and every bitmap has `count` bits.
     #[must_use]
     pub fn is_well_formed(&self, committee: &Committee, count: u16) -> bool {
         self.committee == committee.digest()
@@ -102,7 +105,8 @@ impl Certificate {
             && self.votes.windows(2).all(|pair| matches!(pair, [a, b] if a.replica < b.replica))
     }
 
-    /// The bits with at least `quorum` votes. Signatures and form must have been checked.
+    /// Returns the payments that at least `quorum` voters accept, in a batch of `count` payments.
+    /// The caller must have verified the certificate's form and signatures.
     #[must_use]
     pub fn certified(&self, count: u16, quorum: usize) -> Bitmap {
         Bitmap::from_fn(count, |index| {
@@ -111,8 +115,8 @@ impl Certificate {
     }
 }
 
-/// A replica's signed record that it has stored and applied `bits` of a batch. A larger set may be
-/// signed later.
+/// A replica's signed record that it has stored and applied the payments `bits` of a batch. The
+/// replica may later sign another record with more payments.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Applied {
     /// Digest of the committee.
@@ -123,8 +127,9 @@ pub struct Applied {
     pub replica: ReplicaIndex,
     /// All payments of the batch the signer has applied so far.
     pub bits: Bitmap,
-    /// The signer's open epoch: its report for this epoch, and every later one until a cut holds
-    /// them, lists these bits.
+    /// The signer's open epoch, which is the first one that it has not yet reported on. The signer
+    /// promises to list these payments in its report for this epoch, and in every later report
+    /// until a cut includes them.
     pub open_epoch: Epoch,
     /// ed25519 over [`Applied::digest`].
     pub signature: Signature,

@@ -1,4 +1,7 @@
 //! Handles libp2p's events.
+//!
+//! A *member* is a peer that has proven in the handshake that it belongs to a committee. *Other
+//! peers* may only send requests.
 
 use std::net::IpAddr;
 use std::{
@@ -12,16 +15,18 @@ use libp2p::{
     swarm::SwarmEvent as Happened,
 };
 
-use super::{Bytes, Driver, Question, QuestionId};
+use super::{Bytes, Driver, PendingId, PendingRequest};
 use crate::behaviour::{Behaviour, BehaviourEvent, TalkEvent};
 use crate::codec::Request;
 use crate::event::{GossipId, ReplySlot, RequestError, SwarmEvent, Verdict};
 use crate::handle::{Peer, count};
 use crate::handshake::HandshakeError;
 
-/// Time between two reported failures of peers outside the address book.
+/// The shortest interval between two reports of failed handshakes with peers outside the address
+/// book.
 const REFUSALS_APART: Duration = Duration::from_secs(1);
-/// Failures that a failed handshake counts as: the next one will hardly succeed.
+/// A failed handshake counts as this many failures in the backoff, because the next attempt is
+/// unlikely to succeed.
 const REFUSED_FAILURES: u32 = 8;
 
 impl From<Verdict> for gossipsub::MessageAcceptance {
@@ -52,8 +57,8 @@ impl Driver {
             }
             Happened::Behaviour(BehaviourEvent::Talk(TalkEvent::Messages(event))) => match event {},
             Happened::Behaviour(BehaviourEvent::Ping(event)) => self.on_ping(swarm, event),
-            // Connections of other peers do not count, and the application does not hear of them:
-            // there may be thousands, and one may use a copy of a member's identity.
+            // Only members' connections are tracked and reported to the application. There may be
+            // thousands of other peers, and one of them may use a copy of a member's identity.
             Happened::ConnectionEstablished { peer_id, connection_id, .. }
                 if swarm.behaviour().talk.is_member(connection_id) =>
             {
@@ -84,7 +89,7 @@ impl Driver {
                 self.inbox.push(SwarmEvent::Listening(address), None);
             }
             Happened::ListenerClosed { reason, .. } => {
-                // Only an error of the system ends accepting. Open connections stay.
+                // A listener closes only after a system error. Open connections are unaffected.
                 tracing::error!(?reason, "no longer listening");
             }
             _ => {}
@@ -104,8 +109,8 @@ impl Driver {
         self.unschedule(peer);
     }
 
-    /// The last connection is gone: tells the application and clears what was true of the
-    /// connection.
+    /// Clears the peer's connection state and notifies the application after the last connection
+    /// has closed.
     pub(super) fn on_disconnected(&mut self, peer: PeerId) {
         self.with_peer(peer, |entry| {
             entry.version = None;
@@ -115,7 +120,7 @@ impl Driver {
         self.notify(SwarmEvent::Disconnected(peer));
     }
 
-    /// Dials a known peer again, and drops the state of an unknown one.
+    /// Schedules a redial if the peer is in the address book, and otherwise drops its state.
     fn retry_or_forget(&mut self, peer: PeerId) {
         let known =
             self.shared.book().peers.get(&peer).is_some_and(|entry| !entry.addrs.is_empty());
@@ -133,12 +138,12 @@ impl Driver {
         self.links.remove(&peer);
     }
 
-    /// A handshake failed.
+    /// Backs off from a peer whose handshake failed, and reports the failure to the application.
     pub(super) fn on_refusal(&mut self, peer: PeerId, refusal: HandshakeError) {
         if let Some(link) = self.links.get_mut(&peer) {
             link.failures = link.failures.max(REFUSED_FAILURES);
         } else if self.reported.is_some_and(|at| at.elapsed() < REFUSALS_APART) {
-            // Unknown peers can cause any number of these.
+            // Limit the rate of reports, because unknown peers can cause any number of failures.
             return;
         } else {
             self.reported = Some(Instant::now());
@@ -146,8 +151,8 @@ impl Driver {
         self.notify(SwarmEvent::Refused { peer, refusal });
     }
 
-    /// Reports a change of connections. It is dropped only if thousands wait for a slow
-    /// application.
+    /// Reports a connection event to the application. The event is dropped only if the application
+    /// is thousands of events behind.
     fn notify(&mut self, event: SwarmEvent) {
         if self.inbox.has_room(0) {
             self.inbox.push(event, None);
@@ -162,7 +167,7 @@ impl Driver {
         event: request_response::Event<Request, Bytes>,
         is_other: bool,
     ) {
-        let id = |request_id| QuestionId { as_other: is_other, request_id };
+        let id = |request_id| PendingId { as_other: is_other, request_id };
         match event {
             request_response::Event::Message {
                 peer,
@@ -194,11 +199,12 @@ impl Driver {
         }
     }
 
-    /// A member's request. Dropping `channel` tells the peer that it was refused.
+    /// Passes a member's request to the application. Dropping `channel` tells the peer that the
+    /// request was refused.
     fn on_request(&mut self, from: PeerId, request: Request, channel: ResponseChannel<Bytes>) {
-        // `Request::Out` is never read. Without a handle there is no reply.
-        let (Request::Question(body, budget), Some(answers)) = (request, self.reply_to.upgrade())
-        else {
+        // The codec never decodes a `Request::Out`. If all handles are gone, nobody is left to
+        // reply.
+        let (Request::In(body, budget), Some(answers)) = (request, self.reply_to.upgrade()) else {
             return;
         };
         if !self.inbox.has_room(body.len()) {
@@ -209,8 +215,8 @@ impl Driver {
         self.inbox.push(SwarmEvent::Request { from, body, reply }, budget);
     }
 
-    /// Another peer's request. It is refused while members wait for the application, and when too
-    /// many are under way.
+    /// Passes a non-member's request to the application. The request is refused if members' events
+    /// are waiting for the application, or if too many such requests are in progress.
     fn on_other_request(
         &mut self,
         from: PeerId,
@@ -218,8 +224,7 @@ impl Driver {
         request: Request,
         channel: ResponseChannel<Bytes>,
     ) {
-        let (Request::Question(body, budget), Some(answers)) = (request, self.reply_to.upgrade())
-        else {
+        let (Request::In(body, budget), Some(answers)) = (request, self.reply_to.upgrade()) else {
             return;
         };
         let permit = Arc::clone(&self.other_requests)
@@ -234,32 +239,32 @@ impl Driver {
         self.inbox.push(SwarmEvent::OtherRequest { from, origin, body, reply }, budget);
     }
 
-    fn on_response(&mut self, id: QuestionId, response: Bytes) {
-        if let Some(Question { peer, answer }) = self.pending.remove(&id) {
-            self.question_done(peer);
-            // The asker may have given up.
+    fn on_response(&mut self, id: PendingId, response: Bytes) {
+        if let Some(PendingRequest { peer, answer }) = self.pending.remove(&id) {
+            self.request_done(peer);
+            // The caller may have given up.
             drop(answer.send(Ok(response)));
         }
     }
 
-    fn on_failure(&mut self, id: QuestionId, error: &OutboundFailure) {
-        let Some(Question { peer, answer }) = self.pending.remove(&id) else {
+    fn on_failure(&mut self, id: PendingId, error: &OutboundFailure) {
+        let Some(PendingRequest { peer, answer }) = self.pending.remove(&id) else {
             return;
         };
-        self.question_done(peer);
+        self.request_done(peer);
         let error = match error {
             OutboundFailure::DialFailure => RequestError::NotConnected,
             OutboundFailure::Timeout => RequestError::Timeout,
             OutboundFailure::UnsupportedProtocols => RequestError::WrongProtocol,
             OutboundFailure::ConnectionClosed | OutboundFailure::Io(_) => RequestError::NoAnswer,
         };
-        // The asker may have given up.
+        // The caller may have given up.
         drop(answer.send(Err(error)));
     }
 
-    fn question_done(&mut self, peer: PeerId) {
+    fn request_done(&mut self, peer: PeerId) {
         if let Some(link) = self.links.get_mut(&peer) {
-            link.questions = link.questions.saturating_sub(1);
+            link.requests_in_flight = link.requests_in_flight.saturating_sub(1);
         }
     }
 
@@ -267,8 +272,8 @@ impl Driver {
         match event {
             gossipsub::Event::Message { propagation_source: from, message_id, message } => {
                 let body = Bytes::from(message.data);
-                // A slow application can miss gossip: it arrives by several ways, and again in the
-                // next epoch.
+                // Drop gossip while the application is behind. That is harmless, because gossip
+                // arrives over several paths and again in the next epoch.
                 if !self.inbox.is_clear() {
                     count(&self.shared.counters.gossip_ignored, 1);
                     let ignore = gossipsub::MessageAcceptance::Ignore;
@@ -306,10 +311,11 @@ impl Driver {
 
     fn on_ping(&mut self, swarm: &mut Swarm<Behaviour>, event: ping::Event) {
         match event.result {
-            // Another peer may use a member's id. Its round trip says nothing about the member.
+            // A non-member may use a member's id, so its round-trip time must not be recorded as
+            // the member's.
             Ok(_) if !swarm.behaviour().talk.is_member(event.connection) => {}
             Ok(round_trip) => {
-                // A connection that answers pings ends a row of failures.
+                // An answered ping resets the backoff.
                 if let Some(link) = self.links.get_mut(&event.peer) {
                     link.failures = 0;
                 }
@@ -317,8 +323,8 @@ impl Driver {
             }
             Err(ping::Failure::Unsupported) => {}
             Err(error) => {
-                // libp2p only reports it. A dead connection would swallow messages, so it is closed
-                // and the peer is dialled again.
+                // libp2p only reports a failed ping. A dead connection would swallow messages, so
+                // close it, which causes a redial.
                 tracing::debug!(peer = %event.peer, %error, "ping failed");
                 swarm.close_connection(event.connection);
             }

@@ -1,4 +1,4 @@
-//! How a swarm starts, and how it comes back after a panic.
+//! Starts a swarm, and rebuilds it after a panic.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -19,11 +19,12 @@ use crate::event::SwarmEvent;
 use crate::handle::{Shared, SwarmHandle, count};
 use crate::inbox::{Delivery, EventReceiver, Inbox};
 
-/// Commands waiting for the task.
+/// The most commands queued for the swarm's task.
 const COMMANDS_MAX: usize = 1_024;
-/// How long a transport may take to say where it listens.
+/// The time limit for the transport to report its listening address.
 const LISTEN_TIMEOUT: Duration = Duration::from_secs(5);
-/// Wait before the swarm is built again. A peer that makes it panic cannot keep a core busy.
+/// The wait before rebuilding the swarm, so that a peer that can trigger a panic cannot keep a CPU
+/// core busy.
 const RESTART_DELAY: Duration = Duration::from_secs(1);
 
 /// Starts a swarm on the ambient tokio runtime. It listens when this returns.
@@ -104,11 +105,11 @@ async fn supervise(mut driver: Driver, mut swarm: Swarm<Behaviour>) {
                 }
             }
         };
-        driver.readmit();
+        driver.redial_address_book();
     }
 }
 
-/// Builds a swarm and waits until it listens; returns where.
+/// Builds a swarm, waits until it listens, and returns it with its listening address.
 async fn listening(
     config: &SwarmConfig,
     panicked: &Arc<Notify>,

@@ -1,9 +1,10 @@
-//! Between Noise and Yamux: disconnects a peer that floods the multiplexer.
+//! A layer between Noise and Yamux that disconnects a peer that floods the multiplexer.
 //!
-//! Yamux answers a broken rule with a GoAway and then reads on. It does not bound frames that carry
-//! no data (pings, windows, streams opened and reset, data for unknown streams), and each costs its
-//! sender twelve bytes. So this layer counts frames. It disconnects a peer that sends more than any
-//! honest one, and reads nothing after a GoAway of ours.
+//! Yamux answers a protocol violation with a GoAway but keeps reading. It also does not limit
+//! frames without data (pings, window updates, streams that are opened and reset, data for unknown
+//! streams), each of which costs its sender only twelve bytes. So this layer counts frames with a
+//! token bucket. It disconnects a peer that sends more than any honest peer would, and it stops
+//! reading once we have sent a GoAway.
 
 use std::{
     io,
@@ -17,24 +18,25 @@ use futures::{AsyncRead, AsyncWrite};
 const HEADER_BYTES: usize = 12;
 const DATA: u8 = 0;
 const GO_AWAY: u8 = 3;
-/// Flags that open a stream or end it at once.
+/// The Yamux flags that open a stream (SYN) or reset it (RST).
 const SYN_OR_RST: u16 = 1 | 8;
-/// How much such a frame counts: a stream costs tasks and buffers.
+/// The number of tokens charged for a frame that opens or resets a stream. It is higher than for
+/// other frames, because a stream costs tasks and buffers.
 const STREAM: u32 = 10;
 
-/// Frames that a peer may send.
+/// The rate limit on a peer's frames.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Allowance {
-    /// Frames a second, over a longer time.
+    /// The sustained rate, in frames per second.
     pub(crate) per_second: u32,
-    /// Frames at once, after a pause.
+    /// The largest burst of frames after a pause.
     pub(crate) at_once: u32,
-    /// Whether frames with data count. Those of members do not: the application reads them and so
-    /// bounds them.
+    /// Whether frames that carry data count towards the limit. They do not count for committee
+    /// members, because the application already limits them by the rate at which it reads.
     pub(crate) of_data: bool,
 }
 
-/// The header of a frame, as far as it matters here.
+/// The fields of a Yamux frame header that the guard needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Header {
     kind: u8,
@@ -42,12 +44,12 @@ struct Header {
     length: u32,
 }
 
-/// Finds frames in a stream of bytes.
+/// An incremental parser that finds the Yamux frame headers in a stream of bytes.
 #[derive(Debug, Default)]
 struct Frames {
     header: [u8; HEADER_BYTES],
     have: usize,
-    /// Bytes left of a body.
+    /// The number of body bytes to skip before the next header.
     body: usize,
 }
 
@@ -85,7 +87,8 @@ impl Frames {
     }
 }
 
-/// Kind, flags and length of every frame in bytes that come `size` at a time.
+/// Feeds `bytes` to the parser in chunks of `size`, and returns the kind, flags and length of every
+/// frame.
 pub(crate) fn headers(bytes: &[u8], size: usize) -> Vec<(u8, u16, u32)> {
     let (mut frames, mut found) = (Frames::default(), Vec::new());
     let mut note = |Header { kind, flags, length }: Header| found.push((kind, flags, length));
@@ -100,11 +103,11 @@ pub(crate) struct Guarded<C> {
     inbound: Frames,
     outbound: Frames,
     allowance: Allowance,
-    /// Frames that may come now.
+    /// The number of tokens left in the bucket.
     left: u32,
     /// When `left` was last refilled.
     since: Instant,
-    /// We have sent a GoAway.
+    /// Whether we have sent a GoAway.
     is_over: bool,
 }
 
@@ -122,7 +125,8 @@ impl<C> Guarded<C> {
         }
     }
 
-    /// Whether the peer may have sent what counts for `frames`.
+    /// Takes `frames` tokens from the bucket, refilling it first if needed. Returns `false` if the
+    /// peer has exceeded its allowance.
     fn allows(&mut self, frames: u32, now: Instant) -> bool {
         if frames > self.left {
             let passed = now.saturating_duration_since(self.since).as_millis().min(60_000);
@@ -139,7 +143,8 @@ impl<C> Guarded<C> {
     }
 }
 
-/// How much a frame counts.
+/// Returns the number of tokens that a frame costs. Pings (kind 2) also carry the SYN flag, but
+/// open no stream.
 fn weight(header: Header, of_data: bool) -> u32 {
     match header {
         Header { flags, .. } if flags & SYN_OR_RST != 0 && header.kind != 2 => STREAM,

@@ -1,14 +1,16 @@
-//! The bytes of a handshake.
+//! The wire format of the handshake.
 //!
 //! ```text
 //! hello = newest version: u16 LE · network: u32 LE · genesis: 32 bytes · nonce: 32 bytes · oldest version: u16 LE
 //! proof = length: u16 LE, at most PROOF_BYTES_MAX · bytes of Admission
 //! ```
 //!
-//! Each side writes its hello, reads the other's, compares, writes its proof over the other's
-//! nonce, reads the other's and judges it: one and a half round trips. A side that refuses has read
-//! everything that was sent so far. Closing a socket with unread bytes would reset it, and the peer
-//! might not get our hello, which tells it what is wrong.
+//! Each side writes its hello, reads the other's, and compares the two. It then writes the proof of
+//! its role over the other's nonce, and reads and verifies the other's proof. This takes one and a
+//! half round trips.
+//!
+//! A side refuses only after it has read everything sent so far. Closing a socket with unread bytes
+//! would reset it, and the peer might then miss our hello, from which it learns what is wrong.
 
 use std::io;
 
@@ -19,7 +21,7 @@ use super::{
     Admission, Challenge, Greeted, HandshakeError, NONCE_BYTES, NetworkTag, PROOF_BYTES_MAX,
 };
 
-/// Bytes of a hello.
+/// The size of a hello, in bytes.
 const HELLO_BYTES: usize = 2 + 4 + 32 + NONCE_BYTES + 2;
 
 /// Why a hello failed.
@@ -41,9 +43,9 @@ fn encode(tag: &NetworkTag, nonce: &[u8; NONCE_BYTES]) -> Vec<u8> {
     bytes
 }
 
-/// The peer's network and versions, and its nonce.
+/// Decodes a hello into the peer's network tag and its nonce.
 fn decode(bytes: &[u8; HELLO_BYTES]) -> (NetworkTag, [u8; NONCE_BYTES]) {
-    // Fixed sizes that add up: each part is there.
+    // The fields have fixed sizes that add up to `HELLO_BYTES`, so the fallback is never used.
     fn part<const N: usize>(bytes: &[u8], at: usize) -> [u8; N] {
         bytes.get(at..).and_then(|rest| rest.first_chunk()).copied().unwrap_or([0; N])
     }
@@ -56,7 +58,8 @@ fn decode(bytes: &[u8; HELLO_BYTES]) -> (NetworkTag, [u8; NONCE_BYTES]) {
     (tag, part(bytes, 38))
 }
 
-/// Exchanges hellos and proofs on `io`, from `local` to `peer`.
+/// Exchanges hellos and proofs with `peer` over `io`, and returns the peer's role and the agreed
+/// wire version.
 pub(crate) async fn exchange<T: AsyncRead + AsyncWrite + Unpin>(
     io: &mut T,
     ours: &NetworkTag,

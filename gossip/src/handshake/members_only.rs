@@ -1,4 +1,8 @@
 //! Restricts a libp2p behaviour to connections of committee members.
+//!
+//! Each connection starts with a *hello*, our handshake, in which a peer proves to be either a
+//! *member*, identified by its key, or an *other peer*. The wrapped behaviour never sees the
+//! connections of other peers.
 
 use std::{
     collections::VecDeque,
@@ -23,10 +27,11 @@ use super::{
 };
 use crate::handle::Shared;
 
-/// Connections that a member keeps: both sides may dial at once, and one more may be dead and not
-/// yet noticed.
-const STAYING_MAX: usize = 3;
-/// Connections of a member, those included that we close and the peer does not.
+/// The most connections that we keep open to one member. Both sides may dial at once, and a third
+/// connection may be dead without our having noticed.
+const KEPT_PER_MEMBER_MAX: usize = 3;
+/// The hard limit on one member's connections, including those that we are closing but the peer
+/// keeps open.
 const OF_MEMBER_MAX: usize = 12;
 
 /// Why a connection is refused after its hello.
@@ -55,12 +60,13 @@ struct Member {
 struct OtherPeer {
     connection: ConnectionId,
     peer: PeerId,
-    /// Where it comes from.
+    /// The remote IP address. An IPv6 address is truncated to its /48 prefix.
     from: Option<IpAddr>,
 }
 
-/// Removes the oldest connection of the address that has most of them, if there are more than
-/// `max`. Refusing the newest instead would let the first ones keep everybody else out.
+/// Enforces the limit of `max` connections. If it is exceeded, this finds the IP address with the
+/// most connections, and removes and returns its oldest one. Refusing the newest connection instead
+/// would let the earliest peers lock everybody else out.
 fn make_room(others: &mut Vec<OtherPeer>, max: usize) -> Option<OtherPeer> {
     if others.len() <= max {
         return None;
@@ -78,19 +84,20 @@ pub(crate) struct MembersOnly<B> {
     shared: Arc<Shared>,
     pending: Pending,
     admission: Arc<dyn Admission>,
-    /// Oldest first; few, see [`OF_MEMBER_MAX`].
+    /// The members' connections, oldest first. The list is short (see [`OF_MEMBER_MAX`]).
     members: Vec<Member>,
     /// Inbound connections of other peers, oldest first.
     others: Vec<OtherPeer>,
     others_max: usize,
     /// Connections to close.
     leaving: VecDeque<(ConnectionId, PeerId)>,
-    /// We are no committee member ourselves: `B` runs on no connection at all.
+    /// Whether this node is itself outside every committee, in which case `B` runs on no
+    /// connection.
     ask_only: bool,
 }
 
 impl<B> MembersOnly<B> {
-    /// `others_max`: inbound connections of other peers.
+    /// Wraps `inner`. At most `others_max` inbound connections of non-members are kept.
     pub(crate) fn new(
         inner: B,
         shared: Arc<Shared>,
@@ -109,17 +116,18 @@ impl<B> MembersOnly<B> {
         self.members.iter().any(|member| member.connection == connection)
     }
 
-    /// Where a peer that is no committee member comes from. An IPv6 address is cut to its /48.
+    /// Returns the remote IP address of a non-member's connection. An IPv6 address is truncated to
+    /// its /48 prefix.
     pub(crate) fn origin(&self, connection: ConnectionId) -> Option<IpAddr> {
         self.others.iter().find(|other| other.connection == connection)?.from
     }
 
     /// Whether `B` runs on this connection.
-    fn is_heard(&self, connection: ConnectionId) -> bool {
+    fn runs_inner_on(&self, connection: ConnectionId) -> bool {
         !self.ask_only && self.is_member(connection)
     }
 
-    /// Connections of a peer as a member.
+    /// Returns the number of connections on which `peer` has proven to be a member.
     pub(crate) fn connections(&self, peer: PeerId) -> usize {
         self.members.iter().filter(|member| member.peer == peer).count()
     }
@@ -134,6 +142,8 @@ impl<B> MembersOnly<B> {
         &self.shared.handshakes
     }
 
+    /// Checks that the member with this key may open another connection.
+    ///
     /// # Errors
     /// [`Denied::Crowd`].
     fn room_for(&self, key: &[u8]) -> Result<(), ConnectionDenied> {
@@ -141,16 +151,21 @@ impl<B> MembersOnly<B> {
         if count < OF_MEMBER_MAX { Ok(()) } else { Err(ConnectionDenied::new(Denied::Crowd)) }
     }
 
-    /// A member's connection is open. Its connections under other peer ids are closed: one key
-    /// could otherwise appear as any number of peers. So are other peers with its peer id, which
-    /// may use a copy of its identity.
+    /// Registers a member's new connection, and schedules the connections that it displaces for
+    /// closing:
+    ///
+    /// - the member's connections under other peer ids, because one key could otherwise appear as
+    ///   any number of peers;
+    /// - the member's oldest connections beyond `KEPT_PER_MEMBER_MAX`;
+    /// - non-member connections with the same peer id, which may use a copy of the member's
+    ///   identity.
     fn enter(&mut self, connection: ConnectionId, peer: PeerId, key: Vec<u8>, version: u16) {
         self.admission.enter(&key, peer);
         let mut staying = 1usize;
         for member in
             self.members.iter_mut().rev().filter(|member| member.key == key && !member.leaving)
         {
-            if member.peer == peer && staying < STAYING_MAX {
+            if member.peer == peer && staying < KEPT_PER_MEMBER_MAX {
                 staying = staying.saturating_add(1);
             } else {
                 member.leaving = true;
@@ -162,6 +177,7 @@ impl<B> MembersOnly<B> {
         self.leaving.extend(left.map(|other| (other.connection, other.peer)));
     }
 
+    /// Removes a connection from all tables, and returns whether it was a member's.
     fn forget(&mut self, connection: ConnectionId) -> bool {
         self.pending.leave(connection);
         self.others.retain(|other| other.connection != connection);
@@ -264,7 +280,8 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
                 self.enter(connection, peer, key, version);
                 Ok(Either::Left(handler))
             }
-            // We dial only members. Another peer at a member's address does not count as found.
+            // We dial only members, so a non-member that answers at a member's address counts as a
+            // failed dial.
             Some(Greeted { role: PeerRole::Other, .. }) => {
                 Err(ConnectionDenied::new(Denied::NoMember))
             }
@@ -274,8 +291,9 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
 
     fn on_swarm_event(&mut self, event: FromSwarm<'_>) {
         match event {
-            // `B` counts only the connections that it knows.
-            FromSwarm::ConnectionEstablished(event) if self.is_heard(event.connection_id) => {
+            // Correct the connection counts in these events, because `B` knows only members'
+            // connections.
+            FromSwarm::ConnectionEstablished(event) if self.runs_inner_on(event.connection_id) => {
                 let other_established = self.connections(event.peer_id).saturating_sub(1);
                 let event = ConnectionEstablished { other_established, ..event };
                 self.inner.on_swarm_event(FromSwarm::ConnectionEstablished(event));
@@ -286,7 +304,7 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
                     self.inner.on_swarm_event(FromSwarm::ConnectionClosed(event));
                 }
             }
-            FromSwarm::AddressChange(event) if self.is_heard(event.connection_id) => {
+            FromSwarm::AddressChange(event) if self.runs_inner_on(event.connection_id) => {
                 self.inner.on_swarm_event(FromSwarm::AddressChange(event));
             }
             FromSwarm::ConnectionEstablished(_) | FromSwarm::AddressChange(_) => {}

@@ -1,4 +1,4 @@
-//! Bounds on connections whose hello is not done.
+//! Limits the number of inbound connections that have not finished the handshake.
 
 use std::{
     collections::HashMap,
@@ -11,16 +11,17 @@ use libp2p::{Multiaddr, multiaddr::Protocol, swarm::ConnectionId};
 #[derive(Debug, thiserror::Error)]
 #[error("too many handshakes with {from} are under way")]
 pub(crate) struct Crowded {
-    /// How many from where.
+    /// Describes which limit was reached: the total, or that of one address.
     from: &'static str,
 }
 
-/// Handshakes that each known address may have beyond the bounds.
+/// The number of handshakes that an address in the address book may have even when the limits are
+/// reached.
 const RESERVED_EACH: usize = 4;
 
-/// Bounded in all and for each origin, so that one address cannot keep others out. Addresses of the
-/// book may exceed the bounds a little, so that an attacker with many addresses cannot keep out
-/// known peers.
+/// The inbound handshakes in progress. They are limited in total and per origin, so that one
+/// address cannot lock others out. Addresses in the address book may exceed the limits slightly, so
+/// that an attacker with many addresses cannot lock out known peers.
 #[derive(Debug)]
 pub(crate) struct Pending {
     waiting: HashMap<ConnectionId, Option<IpAddr>>,
@@ -33,10 +34,11 @@ impl Pending {
         Self { waiting: HashMap::new(), max, per_address_max }
     }
 
-    /// `is_known`: whether the address book has this address; called only when a bound is reached.
+    /// Registers a new handshake from `remote`. `is_known` tells whether an address is in the
+    /// address book, and is called only when a limit is reached.
     ///
     /// # Errors
-    /// [`Crowded`]; the connection is not counted then.
+    /// [`Crowded`] if a limit is reached. The connection is not registered in that case.
     pub(crate) fn enter(
         &mut self,
         connection: ConnectionId,
@@ -68,7 +70,7 @@ impl Pending {
     }
 }
 
-/// The address that a connection comes from, or that a book names.
+/// Returns the IP address in `addr`, if it has one.
 pub(crate) fn ip(addr: &Multiaddr) -> Option<IpAddr> {
     addr.iter().find_map(|part| match part {
         Protocol::Ip4(ip) => Some(ip.into()),
@@ -77,7 +79,8 @@ pub(crate) fn ip(addr: &Multiaddr) -> Option<IpAddr> {
     })
 }
 
-/// What one host usually controls: an IPv4 address, or an IPv6 network of 48 bits.
+/// Maps an address to the range that one host usually controls, which is a single IPv4 address or
+/// an IPv6 /48 network.
 pub(crate) fn origin(ip: IpAddr) -> IpAddr {
     match ip {
         IpAddr::V4(_) => ip,

@@ -1,4 +1,4 @@
-//! The hello as part of a connection's upgrade: after Noise, before Yamux.
+//! Runs the hello, our handshake, as a libp2p connection upgrade after Noise and before Yamux.
 
 use std::{future::Future, iter, pin::Pin, sync::Arc};
 
@@ -19,26 +19,27 @@ use super::{
 };
 use crate::handle::{Shared, count};
 
-/// One name for all networks and versions, so that peers of different ones still exchange hellos
-/// and learn of the difference.
+/// The protocol name of the hello. It is the same for all networks and versions, so that
+/// incompatible peers can still exchange hellos and learn how they differ.
 pub(crate) const NAME: &str = "/smt/hello/1";
 
-/// For a member. Eight requests at a time, each on its own stream and answered within a
-/// millisecond, make some thousand streams a second.
+/// The frame rate limit for a committee member. It is high because each request opens its own
+/// stream. With eight concurrent requests that are each answered within a millisecond, an honest
+/// member opens several thousand streams a second.
 const MEMBER: Allowance = Allowance { per_second: 50_000, at_once: 50_000, of_data: false };
-/// For another peer: enough for 400 requests a second. A response of 8 MiB takes some 60 window
-/// frames, and a request counts a dozen.
+/// The frame rate limit for a non-member, which is enough for 400 requests a second. A request
+/// counts as a dozen frames, and a response of 8 MiB takes about 60 window updates.
 const OTHER_PEER: Allowance = Allowance { per_second: 5_000, at_once: 10_000, of_data: true };
 
-/// What all handshakes of a swarm need.
+/// The settings and state that all handshakes of a swarm share.
 #[derive(Debug)]
 pub(crate) struct Handshake {
     pub(crate) tag: NetworkTag,
     pub(crate) admission: Arc<dyn Admission>,
     pub(crate) shared: Arc<Shared>,
-    /// For members.
+    /// The Yamux settings for committee members.
     pub(crate) mux: yamux::Config,
-    /// For other peers.
+    /// The Yamux settings for non-members.
     pub(crate) mux_other: yamux::Config,
 }
 
@@ -51,7 +52,7 @@ pub(crate) struct Hello {
 }
 
 impl Hello {
-    /// On a connection with `peer` by way of `point`.
+    /// Creates the upgrade for the connection to `peer` at the endpoint `point`.
     pub(crate) fn new(handshake: Arc<Handshake>, peer: &PeerId, point: &ConnectedPoint) -> Self {
         Self { handshake, peer: *peer, addr: point.get_remote_address().clone() }
     }

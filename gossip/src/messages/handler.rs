@@ -30,10 +30,10 @@ pub(crate) struct Handler {
     connection: ConnectionId,
     peer: PeerId,
     outbox: Arc<Outbox>,
-    /// Reads the peer's newest stream.
+    /// The future that reads the peer's newest stream.
     receiving: Option<BoxFuture<'static, ()>>,
-    /// Writes our stream, and ends when the next one is due. It is `None` while that stream is
-    /// being opened.
+    /// The future that writes our stream and resolves when a new stream should be opened. It is
+    /// `None` while the new stream is being opened.
     sending: Option<BoxFuture<'static, ()>>,
 }
 
@@ -44,8 +44,8 @@ impl Handler {
         peer: PeerId,
         outbox: Arc<Outbox>,
     ) -> Self {
-        // The first stream is opened at once, because the peer can notice a stall only on a stream
-        // that it already knows.
+        // Open the first stream at once, even with nothing to send. The peer measures delays from
+        // the moment when a stream opens, so it could not notice a stall that began earlier.
         let sending = Some(std::future::ready(()).boxed());
         Self { parts, connection, peer, outbox, receiving: None, sending }
     }

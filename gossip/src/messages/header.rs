@@ -9,12 +9,13 @@ use std::{io, time::Duration};
 use crate::codec::checked_length;
 use crate::config::MESSAGE_BYTES_MAX;
 
-/// What precedes each message.
+/// The header that precedes each message.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Header {
     /// The number of bytes in the body.
     pub(super) length: usize,
-    /// The sender's time since it opened the stream. It wraps around after 49 days.
+    /// When the sender wrote the message, in milliseconds since it opened the stream. The value
+    /// wraps around after 49 days.
     pub(super) written_ms: u32,
 }
 

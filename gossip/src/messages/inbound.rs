@@ -12,12 +12,13 @@ use crate::codec::CHUNK_BYTES;
 use crate::event::SwarmEvent;
 use crate::handle::count;
 
-/// The connection's other protocols get a turn after this many messages, even if all of them are
-/// empty.
+/// The number of messages after which the reader yields to the connection's other protocols. It
+/// counts messages rather than bytes, so that a flood of empty messages cannot starve them.
 const MESSAGES_PER_TURN: usize = 256;
 
-/// Receives until the stream fails or turns out to be stale. It holds one message at a time, so a
-/// slow application stops the sender.
+/// Receives messages until the stream fails, or until a message arrives so late that the buffered
+/// ones must be stale. The next message is read only after the application's queue has accepted the
+/// last one, so a slow application slows the sender down.
 pub(super) async fn receive(
     stream: impl AsyncRead + Unpin,
     from: PeerId,
@@ -33,7 +34,8 @@ pub(super) async fn receive(
     }
 }
 
-/// When a message was written by the sender's clock, and when its last byte was read by ours.
+/// When a message was written, by the sender's clock, and when its last byte was read, by our
+/// clock.
 #[derive(Clone, Copy)]
 struct Arrival {
     written_ms: u32,
@@ -41,7 +43,8 @@ struct Arrival {
 }
 
 impl Arrival {
-    /// How much longer we have waited for the next header than the sender took to write it.
+    /// Returns how long `next` was stalled in transit: the time we waited for it, minus the
+    /// sender's own pause between the two messages.
     ///
     /// Only neighbouring messages are compared, so clock drift does not add up. A slow link causes
     /// no delay in this sense, because each header closely follows the last byte of the previous
@@ -69,7 +72,8 @@ async fn receive_one(
             "the messages are stale after a stall",
         ));
     }
-    // If other peers use up the budget, only this message is lost, and not those behind it.
+    // If other peers have used up the memory budget, read and discard this body, so that the
+    // messages behind it are not lost as well.
     let budget = parts.reading.budget(header.length);
     let body = read_body(stream, header.length, budget.is_ok(), limits.stream_timeout).await?;
     let arrival = Arrival { written_ms: header.written_ms, at: Instant::now() };

@@ -23,13 +23,13 @@ pub(super) async fn send(
     let mut byte = [0];
     let error = tokio::select! {
         biased;
-        // The peer writes nothing. Reading completes the negotiation of the protocol, and notices
-        // at once when the stream ends.
+        // The peer never writes on this stream, but we read from it anyway. The read completes
+        // libp2p's protocol negotiation, and it returns as soon as the peer ends the stream.
         read = incoming.read(&mut byte) => read.err().unwrap_or_else(|| io::ErrorKind::ConnectionReset.into()),
         Err(error) = write(outgoing, &writer, outbox, shared) => error,
     };
-    // A peer ends the stream after a stall, so whatever has piled up behind the stream is stale
-    // too.
+    // The peer ends the stream after a stall, so the messages that have piled up in the outbox are
+    // stale too.
     count(expired, writer.clear());
     error
 }

@@ -1,4 +1,4 @@
-//! What the connections of a swarm share.
+//! The state that the connections of a swarm share for one-way messages.
 
 use libp2p::StreamProtocol;
 use std::sync::Arc;
@@ -7,7 +7,7 @@ use crate::codec::Reading;
 use crate::handle::Shared;
 use crate::inbox::Delivery;
 
-/// What every connection needs of its swarm.
+/// The parts of the swarm that every connection's message handler needs.
 #[derive(Debug, Clone)]
 pub(crate) struct Parts {
     pub(crate) protocol: StreamProtocol,

@@ -1,5 +1,5 @@
-//! Who may see what on a closed network. Each method and each topic declares its [`Audience`], and
-//! the server enforces it.
+//! Who may see what on a *closed* network, which shows an object's state only to its owner. Each
+//! RPC method and each subscription topic declares its [`Audience`], and the server enforces it.
 
 use crate::schema::Topic;
 
@@ -7,19 +7,21 @@ use crate::schema::Topic;
 /// everybody gets everything.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Audience {
-    /// Everybody: it has nothing of an object but what its program answers to the caller.
+    /// Everybody. The answer reveals nothing about an object except what its program returns to the
+    /// caller.
     Anyone,
-    /// Everybody, without the parts that belong to others.
+    /// Everybody, but the parts of the answer that belong to others are removed.
     Redacted,
-    /// The object's owner, without the parts that belong to others.
+    /// Only the object's owner, and the parts of the answer that belong to others are removed.
     Owner,
-    /// The object's owner, if no other key owns an object in its shard. A Merkle proof has the
-    /// hashes of neighbouring entries, against which its reader can test guesses.
+    /// Only the object's owner, and only if no other key owns an object in the same shard. This is
+    /// for Merkle proofs. A proof contains the hashes of neighbouring state entries, so its reader
+    /// could check guesses about another owner's data.
     SoleOwner,
 }
 
 impl Audience {
-    /// The name in documents.
+    /// Returns the audience's name in the documentation.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {

@@ -32,7 +32,7 @@ pub enum AdminError {
     /// The file does not exist.
     #[error("{} does not exist: no node is running with this state directory", .0.display())]
     Missing(PathBuf),
-    /// The file has another content.
+    /// The file's content cannot be parsed.
     #[error("{} is damaged; restart the node to write it anew", .0.display())]
     Malformed(PathBuf),
     /// The system has no randomness.
@@ -51,7 +51,7 @@ pub struct Admin {
 }
 
 impl fmt::Debug for Admin {
-    /// Omits the token.
+    /// Formats the endpoint only, so that the token never reaches a log.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Admin").field("rpc", &self.rpc).finish_non_exhaustive()
     }
@@ -98,10 +98,10 @@ impl Admin {
         text.and_then(|text| toml::from_str(text).ok()).ok_or(AdminError::Malformed(file))
     }
 
-    /// Whether these are the token's bytes, compared in constant time.
+    /// Whether `bytes` equal the token. The comparison takes constant time.
     #[must_use]
     pub fn is_token(&self, bytes: &[u8]) -> bool {
-        // Hashes compare in constant time.
+        // Compare hashes, because equality of `blake3::Hash` takes constant time.
         blake3::hash(bytes) == blake3::hash(self.token.as_bytes())
     }
 }

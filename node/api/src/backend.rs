@@ -1,4 +1,5 @@
-//! The interface that the node implements: an async method per row of the table, and subscriptions.
+//! The interface between the RPC server and the node behind it. The node implements one async
+//! method for each row of the method table in `methods.rs`, and subscriptions.
 
 use crate::error::RpcError;
 use crate::for_each_method;
@@ -11,31 +12,33 @@ use std::future::Future;
 /// The node's health.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Health {
-    /// Its state.
+    /// Whether the node is ready to serve clients.
     pub readiness: Readiness,
-    /// Reasons, for people; empty if ready.
+    /// Why the node is not ready, for people. Empty if it is ready.
     pub reasons: Vec<String>,
     /// `false` if only a restart can help, because a part of the node does not answer any more.
     pub live: bool,
 }
 
-/// What an endpoint checks logins and wills against.
+/// The facts about the network, the node and the time against which an endpoint checks logins and
+/// wills. A *will* is a signed operation that the node submits when its client's connection ends.
 #[derive(Clone, Copy, Debug)]
 pub struct Realm {
     /// The network's number.
     pub network: NetworkId,
-    /// Its genesis hash.
+    /// The network's genesis hash.
     pub genesis_hash: Digest,
-    /// Whether it is closed.
+    /// Whether the network is closed.
     pub is_closed: bool,
-    /// Tells this node from all others.
+    /// A value that distinguishes this node from all others.
     pub node: [u8; 32],
-    /// The time by the clocks of the node's peers, microseconds since 1970. Nodes of all shards
-    /// agree on it, and no shard's time is earlier.
+    /// The time according to the clocks of the node's peers, in microseconds since 1970. Nodes of
+    /// all shards agree on this time, and it is never ahead of any shard's own time.
     pub time_us: u64,
     /// The node's shard.
     pub shard: ShardAddress,
-    /// That shard's time, which is ahead for a while after its clocks were set back.
+    /// The time of the node's shard, in microseconds since 1970. It stays ahead of `time_us` for a
+    /// while after the shard's clocks were set back.
     pub shard_time_us: u64,
 }
 
@@ -66,10 +69,11 @@ macro_rules! backend_trait {
             /// The node's health. Must not block, because it is called on the connection's task.
             fn health(&self) -> Health;
 
-            /// The network, the node and the time. Must not block either.
+            /// Returns the network, the node's identity and the time. Must not block.
             fn realm(&self) -> Realm;
 
-            /// The text of `/metrics`, with what the endpoint has counted.
+            /// Returns the text of `/metrics`, including the endpoint's own counters from
+            /// `traffic`.
             fn metrics(&self, traffic: TrafficSample) -> impl Future<Output = String> + Send;
         }
     };

@@ -1,4 +1,5 @@
-//! Checks a request: the types of its parameters, and the rules beyond them.
+//! Decodes and validates the parameters of an RPC request: first their types, and then further
+//! rules such as ranges.
 
 use crate::describe::names;
 use crate::error::{ErrorKind, RpcError};
@@ -6,15 +7,16 @@ use crate::wire::BAD_ENCODING;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-/// Most values in the parameters of a call. The longest valid list has a quarter of that.
+/// The greatest number of JSON values in the parameters of a call. The longest valid list has a
+/// quarter of that.
 const VALUES_MAX: usize = 4_096;
 
-/// Longest string that need not be hex, in bytes.
+/// The greatest length of a string that is not hex, in bytes.
 const TEXT_BYTES_MAX: usize = 4_096;
 
-/// A request with rules beyond its types.
+/// The parameters of a request, which may have rules that their types do not express.
 pub trait Check {
-    /// Checks the ranges.
+    /// Checks that each parameter is within its range.
     ///
     /// # Errors
     /// A message with the parameter, its value and the range. It is returned as `invalid_params`.
@@ -30,8 +32,9 @@ pub trait Check {
 /// `invalid_params`, `bad_encoding` or `malformed_json`.
 pub fn decode<P: Check + DeserializeOwned>(params: &str) -> Result<P, RpcError> {
     check_shape(params)?;
-    // Anything but an object takes the slow path, or else an array would be decoded as the fields
-    // in order.
+    // Try the fast path only if the text is a JSON object, because serde would also accept an array
+    // as the struct's fields in order. Any other text, and any failure, takes the slow path, which
+    // gives better errors.
     let request = match params.starts_with('{').then(|| serde_json::from_str::<P>(params)) {
         Some(Ok(request)) => request,
         _ => decode_named(named(params)?)?,
@@ -40,9 +43,13 @@ pub fn decode<P: Check + DeserializeOwned>(params: &str) -> Result<P, RpcError> 
     Ok(request)
 }
 
-/// Refuses parameters that no method takes, and that would be expensive to refuse later. A tree of
-/// tiny values takes a hundred times the memory of its text, and a decoder's error quotes a whole
-/// string with up to six bytes for each character.
+/// Scans the JSON text and refuses parameters with too many values, or with a long string that is
+/// not hex.
+///
+/// No method takes such parameters, so they would be refused anyway, but parsing them first would
+/// be expensive. Many tiny values take a hundred times as much memory when parsed as their text
+/// does. A long string would be quoted whole in the decoder's error, with up to six bytes for each
+/// character.
 pub(crate) fn check_shape(params: &str) -> Result<(), RpcError> {
     if params.len() <= TEXT_BYTES_MAX {
         return Ok(());
@@ -65,8 +72,9 @@ pub(crate) fn check_shape(params: &str) -> Result<(), RpcError> {
 /// Skips the rest of a string, and refuses it if it is long and not hex.
 fn check_string(bytes: &mut std::slice::Iter<'_, u8>) -> Result<(), RpcError> {
     let text = bytes.as_slice();
-    // Only the rare long string is looked at twice. The processor cannot predict whether the next
-    // hex digit is a letter.
+    // Find the closing quote first, and check the characters only if the string is long, which is
+    // rare. That check is slow, because the processor cannot predict whether the next hex digit is
+    // a letter.
     while bytes.find(|byte| matches!(byte, b'"' | b'\\')) == Some(&b'\\') {
         bytes.next();
     }
@@ -82,7 +90,7 @@ fn check_string(bytes: &mut std::slice::Iter<'_, u8>) -> Result<(), RpcError> {
     ))
 }
 
-/// The parameters as an object. A call without any may have null or an empty array.
+/// Parses `params` as a JSON object. Null and an empty array count as an empty object.
 fn named(params: &str) -> Result<Value, RpcError> {
     let malformed = |error| {
         RpcError::new(ErrorKind::MalformedJson, format!("the request is not JSON: {error}"))
@@ -98,8 +106,8 @@ fn named(params: &str) -> Result<Value, RpcError> {
     }
 }
 
-/// Decodes an object of parameters. It tracks paths, which is slow, so call it only after plain
-/// decoding has failed.
+/// Decodes an object of parameters, and names the invalid parameter if that fails. Tracking where
+/// an error occurs is slow, so call this only after plain decoding has failed.
 ///
 /// # Errors
 /// `invalid_params` or `bad_encoding`. The message begins with the first parameter whose value is
@@ -110,8 +118,9 @@ pub fn decode_named<P: DeserializeOwned>(mut named: Value) -> Result<P, RpcError
         Ok(request) => return Ok(request),
         Err(error) => error.into_inner().to_string(),
     };
-    // Each parameter is decoded alone. An error without a path only reports that the others are
-    // missing.
+    // Find the invalid parameter by decoding each parameter alone. A valid one then fails too,
+    // because the others are missing. But that error has no path to a field, so such errors are
+    // ignored.
     let culprit = names::<P>().iter().find_map(|name| {
         let alone = Value::from_iter([(*name, named.get_mut(name)?.take())]);
         let error = decode(&alone).err().filter(|error| error.path().iter().next().is_some())?;

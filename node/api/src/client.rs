@@ -1,8 +1,10 @@
 //! A typed blocking client for the operators' commands and the tests.
 //!
 //! For HTTPS, the endpoint's certificate must come from an authority that this system trusts, or
-//! from one in the file SSL_CERT_FILE. Texts in answers are as the endpoint has sent them: print
-//! them through [`smt_base::output`].
+//! from one in the file SSL_CERT_FILE.
+//!
+//! The client does not sanitise the texts in answers, so a malicious endpoint can put any
+//! characters into them. Print them through [`smt_base::output`].
 
 use crate::error::{ErrorKind, RpcError};
 use crate::methods::{GetChallenge, GetGenesis, GetNodeInfo, MethodDef};
@@ -42,7 +44,7 @@ pub enum ClientError {
         #[source]
         source: Box<ureq::Error>,
     },
-    /// The answer is no JSON-RPC, or has another type than the method's.
+    /// The answer is not JSON-RPC, or does not have the type that the method returns.
     #[error("{url} sent an invalid answer to {method}: {}", one_line(text))]
     Protocol {
         /// The endpoint.
@@ -84,8 +86,8 @@ pub const DEFAULTS: [&str; 2] = ["http://127.0.0.1:9100", "http://127.0.0.1:9401
 #[error("no node answers at {} or {}; set the node's URL with --rpc or SMT_RPC", DEFAULTS[0], DEFAULTS[1])]
 pub struct NoNode;
 
-/// The given endpoint. By default, the node last started on this machine at one of the default
-/// ports.
+/// Returns the endpoint's URL, which is `named` if that is given. Otherwise this tries the default
+/// ports of this machine, and picks the node that was started last.
 ///
 /// # Errors
 /// [`NoNode`].
@@ -94,7 +96,7 @@ pub fn find(named: Option<&str>) -> Result<String, NoNode> {
     named.or_else(|| last_started(&DEFAULTS)).map(str::to_owned).ok_or(NoNode)
 }
 
-/// Of the endpoints that answer, the one whose node was started last.
+/// Queries each of `urls`, and returns the one whose node has the shortest uptime.
 fn last_started<'a>(urls: &[&'a str]) -> Option<&'a str> {
     let info = |url: &str| Client::new(url).call::<GetNodeInfo>(&Empty {}).ok();
     urls.iter().filter_map(|url| Some((info(url)?.uptime_ms, *url))).min().map(|(_, url)| url)
@@ -110,7 +112,7 @@ pub struct Client {
     user: OnceLock<Arc<User>>,
 }
 
-/// A key that has logged in.
+/// The key with which the client has logged in, and its current login.
 struct User {
     key: SecretKey,
     genesis_hash: Digest,
@@ -118,7 +120,7 @@ struct User {
 }
 
 impl fmt::Debug for Client {
-    /// Omits the token.
+    /// Formats the URL only, so that the token never reaches a log.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Client").field("url", &self.url).finish_non_exhaustive()
     }
@@ -138,7 +140,8 @@ impl Client {
     /// A client for `url`, `http://host:port` or `https://host`. Connects at the first call.
     #[must_use]
     pub fn new(url: impl Into<String>) -> Client {
-        // Ignore proxies in the environment: they would see calls to loopback.
+        // Ignore the proxy settings in the environment, because a proxy would also receive calls to
+        // this machine.
         let config = ureq::Agent::config_builder()
             .http_status_as_error(false)
             .proxy(None)
@@ -146,7 +149,8 @@ impl Client {
             .tls_config(tls())
             .timeout_connect(Some(CONNECT_TIMEOUT))
             .build();
-        // Users of the client libraries know an endpoint by its WebSocket's URL.
+        // Accept WebSocket URLs too, because users of the client libraries know an endpoint by that
+        // URL.
         let url: String = url.into();
         let url = match url.split_once("://") {
             Some(("ws", rest)) => format!("http://{rest}"),
@@ -168,8 +172,8 @@ impl Client {
         Client { authorization: Some(format!("Bearer {token}")), ..self }
     }
 
-    /// Makes all further calls with a login of `key`, and renews that when it expires. A client
-    /// keeps its first key.
+    /// Logs in with `key`. All further calls carry the login, which is renewed when it expires. If
+    /// the client has already logged in, it keeps its first key.
     ///
     /// # Errors
     /// As [`Client::login`].
@@ -179,7 +183,8 @@ impl Client {
         Ok(())
     }
 
-    /// Fetches a challenge and signs it. Returns the `login` of a call to this endpoint.
+    /// Fetches a challenge and signs it with `key`. Returns the value for the `login` member of
+    /// calls to this endpoint.
     ///
     /// # Errors
     /// As [`Client::call`]; also if the challenge is not for the network with `genesis_hash`.
@@ -221,8 +226,8 @@ impl Client {
         serde_json::from_value(reply).map_err(|error| protocol(error.to_string()))
     }
 
-    /// The reply of `smt_getGenesis`, with the file even if that comes in parts. Nothing in it is
-    /// verified.
+    /// Calls `smt_getGenesis`, and also fetches the file's parts if the file is too large for one
+    /// reply. Nothing in the result is verified.
     ///
     /// # Errors
     /// [`ClientError`].
@@ -264,7 +269,8 @@ impl Client {
         }
     }
 
-    /// The text of the node's `/metrics`, unless it does not answer or a proxy hides that path.
+    /// Fetches the text of the node's `/metrics`. Returns `None` if the node does not answer or a
+    /// proxy hides that path.
     #[must_use]
     pub fn metrics(&self) -> Option<String> {
         let request = self.agent.get(format!("{}/metrics", self.url.trim_end_matches('/')));
@@ -272,6 +278,8 @@ impl Client {
         response.body_mut().read_to_string().ok().filter(|_| response.status().is_success())
     }
 
+    /// Sends one JSON-RPC request and returns its result. The time limit is the wait that the
+    /// request asks of the server, plus `MARGIN`.
     fn send(
         &self,
         method: &'static str,

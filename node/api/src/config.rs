@@ -1,4 +1,4 @@
-//! Limits of an endpoint. Each is tested.
+//! The settings of a JSON-RPC endpoint, most of which are limits. Each limit has a test.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,35 +6,38 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RpcConfig {
-    /// Open connections, including WebSockets. A full endpoint closes one of the network that has
-    /// most, to make room for another network.
+    /// The most open connections, including WebSockets. When the endpoint is full, it makes room
+    /// for a client from another IP network by closing a connection of the IP network that has the
+    /// most.
     pub connections_max: usize,
-    /// Open connections per address. With IPv6, all limits per address hold for a /64; a /56 gets
-    /// twice as much, and a /48 four times. Behind a proxy: concurrent requests and WebSockets per
-    /// client.
+    /// The most open connections per IP address. Behind a proxy, this limits each client's
+    /// concurrent requests and WebSockets. With IPv6, all limits per address apply to a /64, while
+    /// a /56 gets twice as much, and a /48 four times.
     pub connections_per_address_max: usize,
-    /// Memory for all clients: running requests, and unsent replies and events. One half is kept
-    /// for clients that use little. Of the other half, an address may use a quarter of what is
-    /// free.
+    /// The memory for the running requests and the unsent replies and events of all clients. One
+    /// half is reserved for clients that use little. Of the other half, one address may use a
+    /// quarter of what is free.
     pub memory_bytes_max: usize,
-    /// Length of a request or WebSocket message.
+    /// The greatest length of a request or WebSocket message.
     pub request_bytes_max: usize,
-    /// Length of a reply.
+    /// The greatest length of a reply.
     pub response_bytes_max: usize,
-    /// Calls per batch.
+    /// The most calls in one batch.
     pub batch_calls_max: usize,
-    /// Subscriptions per connection. Each takes 2 KiB of its client's memory.
+    /// The most subscriptions per connection. Each counts as 2 KiB of its client's memory.
     pub subscriptions_max: usize,
-    /// Events queued per subscription before its reader counts as too slow.
+    /// The most events that are queued for one subscription before its reader counts as too slow.
     pub subscription_queue_max: usize,
-    /// Concurrent calls per WebSocket.
+    /// The most concurrent calls per WebSocket.
     pub socket_calls_max: usize,
-    /// Cost units per second and address; 0 for no limit. A query costs 1, a payment 10, and 50 µs
-    /// of a getter 1. The time spent on an address's connections and on its subscriptions is
-    /// limited too. Clients on this machine are free, except proxies.
+    /// The cost units that one address may use per second, or 0 for no limit. A query costs 1, a
+    /// payment costs 10, and a getter costs 1 per 50 µs. The time spent on an address's connections
+    /// and subscriptions is limited too. Clients on this machine are exempt, unless they are
+    /// proxies.
     pub rate_per_s: u32,
-    /// Addresses or networks (`10.0.0.0/8`) of clients that are as free as those on this machine,
-    /// such as load generators. This also holds behind a proxy. Each of them can overload the node.
+    /// Addresses or networks (`10.0.0.0/8`) of clients that are exempt from limits like clients on
+    /// this machine, such as load generators. This also applies behind a proxy. Each exempt client
+    /// can overload the node.
     pub exempt: Vec<String>,
     /// How much unused rate a client may save up, in milliseconds.
     pub rate_burst_ms: u32,
@@ -44,7 +47,7 @@ pub struct RpcConfig {
     pub body_timeout_ms: u32,
     /// Time limit for a call, whatever its `timeout_ms`.
     pub call_timeout_ms: u32,
-    /// How long a reader may accept no data.
+    /// How long a client may refuse to read pending data before it is disconnected.
     pub write_timeout_ms: u32,
     /// Interval between pings of a WebSocket. A peer that is silent for twice as long is
     /// disconnected.

@@ -1,4 +1,5 @@
-//! Converts the values of requests to the network's types, with proper errors.
+//! Converts the values in RPC requests to the protocol's types, and maps each failure to the
+//! matching RPC error.
 
 use crate::error::{ErrorKind, RpcError};
 use crate::wire::{AddressText, Hex32, HexBytes, ShardWord};
@@ -67,8 +68,8 @@ pub fn hand_overs(reply: &crate::schema::HandOvers) -> Result<Vec<HandOver>, Dec
         .collect()
 }
 
-/// Checks network, amount and payee, in this order; needs neither state nor signature. `payer`: the
-/// payer's address.
+/// Checks the payment's network, amount and payee, in this order, without reading state or
+/// verifying the signature. `payer` is the payer's address.
 ///
 /// # Errors
 /// `wrong_network`, `amount_zero` or `self_payment`.
@@ -128,7 +129,7 @@ pub fn address_text(address: &Address, hrp: Hrp) -> AddressText {
     AddressText(address.to_bech32(hrp))
 }
 
-/// Decodes a shard of a network of `level`.
+/// Parses the name of a shard in a network with 3^`level` shards.
 ///
 /// # Errors
 /// `unknown_shard`.

@@ -23,7 +23,8 @@ pub trait Describe: JsonSchema {
 
 impl<T: JsonSchema> Describe for T {}
 
-/// Implements [`JsonSchema`] for a type whose schema is written out wherever it is used.
+/// Implements [`JsonSchema`] for a type whose schema is inlined wherever it is used, instead of
+/// being referenced by name.
 macro_rules! inline_schema {
     ($type:ty, |$generator:pat_param| $schema:tt) => {
         impl schemars::JsonSchema for $type {
@@ -41,7 +42,8 @@ macro_rules! inline_schema {
 }
 pub(crate) use inline_schema;
 
-/// A generator that refers to named types where OpenRPC keeps them.
+/// Returns a schema generator whose references point to `/components/schemas`, where OpenRPC keeps
+/// named types.
 pub(crate) fn generator() -> SchemaGenerator {
     let settings = SchemaSettings::draft2020_12().for_serialize();
     settings
@@ -75,7 +77,8 @@ pub(crate) fn tidy(mut schema: Value) -> Value {
     schema
 }
 
-/// An optional field without a value is left out, so it is never null.
+/// Removes null from the schema of an optional field. A field without a value is left out, so it is
+/// never null.
 fn forbid_null(field: &mut Map<String, Value>) {
     if let Some(Value::Object(inner)) =
         field.remove("anyOf").and_then(|choices| choices.get(0).cloned())
@@ -142,15 +145,16 @@ fn example(schema: &Value, types: &Map<String, Value>) -> Value {
     }
 }
 
-/// The JSON names of a struct's fields or an enum's values, in the order of their declaration,
-/// which a schema does not keep.
+/// Returns the JSON names of a struct's fields or an enum's values, in the order of their
+/// declaration. The names come from serde, because a schema does not keep that order.
 pub(crate) fn names<T: DeserializeOwned>() -> List {
     T::deserialize(Names(&[])).err().map_or(&[], |names| names.0)
 }
 
 type List = &'static [&'static str];
 
-/// A deserializer that fails at once, with the names that serde passes to it.
+/// A deserializer that exists only to capture field or variant names. It fails at once, and is its
+/// own error type, which carries the names that serde passed to it.
 #[derive(Debug, thiserror::Error)]
 #[error("{0:?}")]
 struct Names(List);

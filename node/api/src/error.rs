@@ -1,6 +1,6 @@
-//! Errors of the JSON interface: a JSON-RPC code, a message with values, and two fields for
-//! programs. `data.kind` is a name that never changes its meaning; `data.retryable` tells whether
-//! to try again.
+//! The errors of the JSON-RPC interface. Each has a JSON-RPC code, a message for people, and two
+//! fields for programs: `data.kind` is a name that never changes its meaning, and `data.retryable`
+//! tells whether to try again. The comments on the error kinds are published in the reference.
 //!
 //! Codes are those of JSON-RPC 2.0 if it has one. The others are those of EIP-1474: −32000 invalid
 //! input, −32001 not found, −32002 unavailable, −32003 rejected, −32004 not supported, −32005 limit
@@ -43,7 +43,7 @@ macro_rules! kinds {
                 match self { $(ErrorKind::$variant => $retryable,)* }
             }
 
-            /// What it means and what to do.
+            /// Returns the kind's description, which explains what it means and what to do.
             #[must_use]
             pub fn meaning(self) -> &'static str {
                 match self { $(ErrorKind::$variant => concat!($($doc),*),)* }.trim_start()
@@ -109,15 +109,15 @@ kinds! {
     BadSignature = "bad_signature", -32000, false;
     /// The key of the payer or caller has small order, so anyone could sign for it.
     WeakKey = "weak_key", -32000, false;
-    /// Another payment of this payer has used this seq; the message names it. (Sending the same
-    /// payment again is no error: the answer is its stage.) For an operation: another one in its
-    /// lane.
+    /// Another payment of this payer has used this seq, and the message names that payment. For an
+    /// operation, another operation has used this seq of its lane. Sending the same payment again
+    /// is not an error, and returns its stage.
     SeqUsed = "seq_used", -32003, false;
-    /// Another payment of this payer is locked at this seq, but not applied yet; the message names
-    /// it. Send that one again. Never sign a second payment with the same seq. For an operation:
-    /// another one is pending at this seq of its lane.
+    /// Another payment of this payer is locked at this seq, but not applied yet. The message names
+    /// that payment: send it again, and never sign a second payment with the same seq. For an
+    /// operation, another operation is pending at this seq of its lane.
     SeqConflict = "seq_conflict", -32003, false;
-    /// The seq is too far ahead of the next one of the payer, or of the operation's lane.
+    /// The seq is too far ahead of the next seq of the payer, or of the operation's lane.
     SeqTooHigh = "seq_too_high", -32003, true;
     /// The amount is zero.
     AmountZero = "amount_zero", -32000, false;
@@ -132,10 +132,10 @@ kinds! {
     UnknownAccount = "unknown_account", -32001, false;
     /// This node does not know the payment.
     UnknownTransaction = "unknown_transaction", -32001, false;
-    /// The node no longer has the data, or never had it: it keeps only recent epochs, or has
-    /// fetched its state from others. `data.details.first_epoch` is the first complete epoch. Query
-    /// a node that keeps its full history. For a submitted payment: its seq is used, but the node
-    /// does not know by which payment. It may have been this one, so do not sign it again.
+    /// The node does not have the data, because it keeps only recent epochs or has fetched its
+    /// state from other nodes. `data.details.first_epoch` is its first complete epoch. Query a node
+    /// that keeps its full history. For a submitted payment, this means that the seq is used but
+    /// the node does not know by which payment. It may have been this one, so do not sign it again.
     Pruned = "pruned", -32001, false;
     /// There is no object at this address.
     UnknownObject = "unknown_object", -32001, false;
@@ -149,8 +149,8 @@ kinds! {
     RateUsedUp = "rate_used_up", -32005, true;
     /// This node does not know the operation: it has not run, or was deleted.
     UnknownOperation = "unknown_operation", -32001, false;
-    /// The operation has expired without running, and will never run. That is the endpoint's word,
-    /// so leave it to the user or the application to make the call again.
+    /// The operation has expired without running, and will never run. The endpoint offers no proof
+    /// of this, so leave it to the user or the application to make the call again.
     OperationExpired = "operation_expired", -32003, false;
     /// The operation cannot run any more, but it may have run: this node lacks outcomes from the
     /// ten minutes before its expiry. Send the same bytes to a node with a longer history, or read
@@ -158,15 +158,16 @@ kinds! {
     OutcomeUnknown = "outcome_unknown", -32001, false;
     /// The operation expires more than ten minutes from now, probably because the caller's clock is
     /// ahead. Compute the expiry from `time_us` of `smt_getTime`. Retrying does not help now, but
-    /// the signature stays valid: whoever has these bytes can submit them in the ten minutes before
-    /// their expiry. So a call that is signed again is a second call.
+    /// the signature stays valid: anybody who has these bytes can submit them in the ten minutes
+    /// before their expiry. So if you sign the call again, it may run twice.
     ExpiresTooLate = "expires_too_late", -32000, false;
     /// The signed operation has more bytes than are allowed.
     OperationTooLong = "operation_too_long", -32000, false;
     /// The object's program has refused the operation. `data.details.refusal` is the program's own
     /// code for the reason, or [the ledger's](#refusals). The operation has used its seq and
-    /// changed nothing, as with the next five kinds. With `data.details.tried`, a guest's call has
-    /// failed its [trial](rpc.md#calls-of-guests) instead, and has not used its seq.
+    /// changed nothing, as it also has after `no_such_method`, `invalid_arguments`, `out_of_fuel`,
+    /// `panicked` and `trapped`. If `data.details.tried` is present, a guest's call has failed its
+    /// [trial](rpc.md#calls-of-guests) instead, and has not used its seq.
     Refused = "refused", -32003, false;
     /// The object's program has no such method.
     NoSuchMethod = "no_such_method", -32003, false;
@@ -203,8 +204,8 @@ kinds! {
     Timeout = "timeout", -32002, true;
     /// The payment's slot is void, because the payer has signed two payments with that seq.
     SlotVoid = "void", -32003, false;
-    /// The amount is too large for the faucet, or today's limit is reached. Then `retry_after_ms`
-    /// is the time until it ends.
+    /// The amount is too large for the faucet, or today's limit is reached. In the second case,
+    /// `retry_after_ms` is the time until the limit resets.
     FaucetLimit = "faucet_limit", -32005, true;
     /// The faucet has too little money, until somebody refills it. `left` is what it can still pay.
     FaucetDrained = "faucet_drained", -32003, false;
@@ -220,8 +221,8 @@ impl fmt::Display for ErrorKind {
     }
 }
 
-/// Longest message of an error, in bytes. A message may quote the request, so a longer one loses
-/// its middle.
+/// The greatest length of an error's message, in bytes. A message may quote the request, so the
+/// middle of a longer one is cut out.
 pub const MESSAGE_BYTES_MAX: usize = 1 << 10;
 
 fn shortened(message: String) -> String {
@@ -236,13 +237,13 @@ fn shortened(message: String) -> String {
     [head, ELLIPSIS, tail].concat()
 }
 
-/// An error as it is sent.
+/// An error in a JSON-RPC reply.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{} ({kind})", smt_base::output::one_line(message))]
 pub struct RpcError {
     /// What went wrong.
     pub kind: ErrorKind,
-    /// For people, with the relevant values.
+    /// A description for people, with the relevant values.
     pub message: String,
     /// Whether the same request can succeed later: the kind's default unless more is known.
     pub retryable: bool,
@@ -322,8 +323,8 @@ impl Serialize for RpcError {
 }
 
 impl<'de> Deserialize<'de> for RpcError {
-    /// A kind unknown to this version becomes `internal`, with its name in `details.kind`.
-    /// `retryable` and the message are kept.
+    /// Decodes an error. A kind that this release does not know becomes `internal`, with its name
+    /// in `details.kind`. The message and `retryable` are kept.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let wire = Wire::deserialize(deserializer)?;
         let data = wire

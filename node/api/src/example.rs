@@ -17,15 +17,15 @@ use smt_types::{
     Rules, Seq, ShardAddress, SignedOperation, SignedPayment, Slot,
 };
 
-/// Network of the example.
+/// The example's network number.
 pub const NETWORK: NetworkId = NetworkId(7);
-/// Seed byte of the payer's key, 32 times.
+/// The byte that, repeated 32 times, is the seed of the payer's key.
 pub const PAYER_SEED: u8 = 1;
-/// Seed byte of the payee's key, 32 times.
+/// The byte that, repeated 32 times, is the seed of the payee's key.
 pub const PAYEE_SEED: u8 = 2;
-/// Seed bytes of the replicas: this and the next two.
+/// The seed byte of the example committee's first replica. The other two use the next values.
 pub const REPLICA_SEED: u8 = 16;
-/// Seed bytes of the replicas of the example genesis: this and the next eight.
+/// The seed byte of the first replica in the example genesis. The other eight use the next values.
 pub const GENESIS_SEED: u8 = 32;
 /// Memo of the example.
 pub const MEMO: &str = "tea";
@@ -91,8 +91,8 @@ fn replicas() -> impl Iterator<Item = (ReplicaIndex, SecretKey)> {
     (0..3u8).map(|i| (ReplicaIndex(i), SecretKey::from_seed([REPLICA_SEED.saturating_add(i); 32])))
 }
 
-/// A receipt of the payment: the first of two in a batch, applied by replicas 0 and 2 in epochs 4
-/// and 5.
+/// Returns a receipt of the example payment. The payment is the first of two in its batch, and
+/// replicas 0 and 2 have applied it with the open epochs 4 and 5.
 #[must_use]
 pub fn receipt() -> Receipt {
     let committee = committee();
@@ -133,7 +133,8 @@ pub fn receipt() -> Receipt {
     }
 }
 
-/// A network of three shards with three accounts and no key for proofs, and its state.
+/// Returns the genesis of a network with three shards, three accounts and no key for proofs, and
+/// its initial state.
 #[must_use]
 pub fn genesis() -> (Genesis, GenesisState) {
     let keys = |place: u8| {
@@ -170,8 +171,8 @@ pub fn genesis() -> (Genesis, GenesisState) {
     (genesis, state)
 }
 
-/// The parts of a state with three accounts, a proof of the payer's and one of the absence of an
-/// address of 32 bytes ee.
+/// Builds a state with three accounts. Returns its parts, a proof of the payer's account, and a
+/// proof that the address of 32 bytes 0xee has no account.
 #[must_use]
 pub fn account_proofs() -> (StateParts, AccountProof, AccountProof) {
     let payer = payer().public().address().0;
@@ -198,7 +199,8 @@ pub fn account_proofs() -> (StateParts, AccountProof, AccountProof) {
     (parts, proof(payer), proof([0xee; 32]))
 }
 
-/// What took the payer's seqs 0 and 1, in epoch 2 of 3.
+/// Builds a history of three epochs, of which the second settles the payer's seq 0 with the example
+/// payment and seq 1 as void. Returns the state's parts and the proofs of both seqs.
 #[must_use]
 pub fn seq_proofs() -> (StateParts, SeqProof, SeqProof) {
     let paid = signed_payment().payment;

@@ -1,11 +1,18 @@
 //! Limits the memory that an endpoint holds for its clients: running requests, and unsent replies
 //! and events.
 //!
-//! A quarter is divided equally among connections. What a connection needs beyond that counts for
-//! its client's address, so that more connections do not get a client more. Another quarter gives
-//! up to 256 addresses a part each. Of the remaining half, an address may use a quarter of what is
-//! free at that moment, its /56 a third, and its /48 a half. Requests beyond that are refused;
-//! nothing waits for memory.
+//! The memory is divided into three tiers, which a request uses in this order:
+//!
+//! 1. One quarter is divided equally among the connections. Each connection's amount is its
+//!    *guarantee*.
+//! 2. One quarter is divided into up to 256 *parts*, one per client address.
+//! 3. The remaining half is *common*. One address may use a quarter of the common memory that is
+//!    free at that moment. With IPv6, all addresses in a /56 together may use a third of it, and
+//!    those in a /48 half.
+//!
+//! The second and third tiers are counted per address, so a client cannot get more of them by
+//! opening more connections. A request that does not fit is refused, and never waits for memory. In
+//! this file, a *network* is an IP prefix.
 
 use crate::error::{ErrorKind, RpcError};
 use ipnet::IpNet;
@@ -15,18 +22,18 @@ use std::net::IpAddr;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// The memory of a running call beside its parameters, about. It also covers a reply of up to this
-/// length.
+/// The approximate memory of a running call besides its parameters, in bytes. It also covers a
+/// reply of up to this length.
 pub const CALL_BYTES: usize = 4 << 10;
 
-/// What a client and each wider network around it may hold: so many parts, and the free memory of
-/// the common half divided by so much.
+/// The limits for a client's address, for its /56 and for its /48, each as a pair (parts, divisor).
+/// The limit is that many parts, plus the free common memory divided by the divisor.
 const LIMITS: [(usize, usize); 3] = [(1, 4), (2, 3), (4, 2)];
 
-/// Numbers the connections of all accounts.
+/// The next connection number, which is unique across all `Memory` instances.
 static CONNECTIONS: AtomicU64 = AtomicU64::new(0);
 
-/// Most parts. More would be too small for an ordinary reply.
+/// The greatest number of parts. With more, a part would be too small for an ordinary reply.
 const PARTS_MAX: usize = 256;
 
 /// The memory account of an endpoint.
@@ -34,9 +41,9 @@ const PARTS_MAX: usize = 256;
 pub struct Memory {
     used: Mutex<Used>,
     max: usize,
-    /// What each connection gets, whatever others use.
+    /// The bytes that each connection may use, whatever others use.
     guaranteed: usize,
-    /// Each client's own part.
+    /// The size of one client's part, in bytes.
     part: usize,
 }
 
@@ -45,7 +52,8 @@ struct Used {
     guaranteed: usize,
     parts: usize,
     common: usize,
-    /// What each client and each network holds beyond the guarantees of its connections. Never 0.
+    /// The bytes that each client and each network holds beyond the guarantees of its connections.
+    /// An entry is removed when it reaches 0.
     clients: HashMap<Client, usize>,
 }
 
@@ -66,11 +74,12 @@ pub struct Share {
 #[derive(Debug)]
 struct Connection {
     of: Arc<Memory>,
-    /// How much of its guarantee it uses. Changed only while holding the lock of `of`.
+    /// How much of its guarantee the connection uses, in bytes. It is changed only while the lock
+    /// of `of` is held.
     guaranteed: AtomicUsize,
 }
 
-/// Held memory. Dropping it frees the memory.
+/// A reservation of memory, which is released when it is dropped.
 #[derive(Debug)]
 pub struct Charge {
     share: Share,
@@ -79,8 +88,8 @@ pub struct Charge {
 }
 
 impl Memory {
-    /// An account of `max` bytes for at most `connections` connections. With 0, there are no
-    /// guarantees for connections.
+    /// Creates an account of `max` bytes for at most `connections` connections. If `connections` is
+    /// 0, connections get no guarantee.
     pub fn new(max: usize, connections: usize) -> Arc<Memory> {
         let parts = if connections == 0 { PARTS_MAX } else { connections.min(PARTS_MAX) };
         let [guaranteed, part] =
@@ -121,7 +130,11 @@ impl Used {
         self.clients.get(&client).copied().unwrap_or(0)
     }
 
-    /// Changes what a client and its networks hold.
+    /// Applies `change` to the bytes that are counted for each of `clients`, which are a client
+    /// followed by its wider networks.
+    ///
+    /// Only the client itself updates the totals, so that no byte is counted twice. Its first
+    /// `part` bytes count as its part, and the rest as common memory.
     fn change(&mut self, clients: &[Client], part: usize, change: impl Fn(usize) -> usize) {
         for (level, &client) in clients.iter().enumerate() {
             let before = self.clients.remove(&client).unwrap_or(0);
@@ -148,7 +161,7 @@ impl Share {
         )
     }
 
-    /// The same client's account in another memory.
+    /// Creates an account for the same client in another `Memory`.
     #[must_use]
     pub fn within(&self, memory: &Arc<Memory>) -> Share {
         Share::new(memory, self.clients.clone())
@@ -164,7 +177,8 @@ impl Share {
         }
     }
 
-    /// The same connection, counted together with all others of this address and of its networks.
+    /// Returns an account for the same connection that is counted together with all other
+    /// connections from `address` and from its wider networks.
     #[must_use]
     pub fn for_address(&self, address: IpAddr) -> Share {
         let clients =
@@ -179,10 +193,11 @@ impl Share {
         self.clients.last().map_or(0, |widest| self.connection.of.lock().held_by(*widest))
     }
 
-    /// Takes `bytes` more.
+    /// Reserves `bytes`, using the connection's guarantee first.
     ///
     /// # Errors
-    /// `overloaded`, with the memory used by the client and by all.
+    /// `overloaded` if there is no room. The message gives the memory used by this client and by
+    /// all clients.
     pub fn take(&self, bytes: usize) -> Result<Charge, RpcError> {
         let Connection { of, guaranteed: own } = &*self.connection;
         let mut used = of.lock();
@@ -214,7 +229,8 @@ impl Charge {
         self.guaranteed.saturating_add(self.beyond)
     }
 
-    /// Frees all but `bytes`.
+    /// Shrinks the reservation to `bytes`. Memory beyond the connection's guarantee is released
+    /// first.
     pub fn shrink(&mut self, bytes: usize) {
         let Connection { of, guaranteed: own } = &*self.share.connection;
         let (guaranteed, beyond) =

@@ -16,20 +16,21 @@ use serde_json::value::RawValue;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-/// Who may call a method. The first two are open to all clients of the endpoint. A proxy before a
-/// public endpoint can use them to decide what to let through.
+/// Who may call a method. `Read` and `Write` methods are open to all clients of the endpoint. A
+/// proxy in front of a public endpoint can use the distinction to decide what to let through.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Permission {
-    /// Changes nothing.
+    /// The method changes nothing.
     Read,
-    /// Submits payments.
+    /// The method submits something, such as a payment or an operation.
     Write,
-    /// Controls the node. Needs the token in `admin.toml` in its state directory.
+    /// The method controls the node, and needs the token from `admin.toml` in the node's state
+    /// directory.
     Admin,
 }
 
 impl Permission {
-    /// The name in documents.
+    /// Returns the permission's name in the documentation.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -40,69 +41,76 @@ impl Permission {
     }
 }
 
-/// For whom a replica answers a method about its shard, when another node's client has called it.
+/// Which nodes may forward their clients' calls of a method to a replica of the shard that the call
+/// is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Forwarding {
-    /// Nobody: the node that was called answers by itself, or makes internal calls.
+    /// The method is never forwarded as it is. The node that was called builds the answer itself,
+    /// although it may query other nodes for that.
     Never,
-    /// Other replicas.
+    /// Only replicas may forward the method.
     Replicas,
-    /// Other replicas, and followers.
+    /// Replicas and followers may forward the method.
     Followers,
 }
 
-/// A node is behind if its newest cut is older than this many epochs. A view change takes a few.
+/// A node counts as behind if its newest cut is older than both this many epochs and
+/// `CUT_AGE_SECONDS`. The margin allows for a view change, which takes a few epochs.
 pub const CUT_AGE_EPOCHS: u64 = 5;
 
-/// It must also be older than this many seconds, because a busy machine misses many short epochs.
+/// The age in seconds that a node's newest cut must also exceed for the node to count as behind.
+/// With very short epochs, a machine that is merely busy would often be more than `CUT_AGE_EPOCHS`
+/// epochs late.
 pub const CUT_AGE_SECONDS: u64 = 10;
 
-/// What a method needs of its shard's state. That decides what a node answers while it is behind.
+/// How fresh a state of its shard a method needs. This decides how a node answers the method while
+/// it is behind its shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Needs {
-    /// The state as it is now. The node answers `behind`.
+    /// The method needs the current state, so a node that is behind returns the error `behind`.
     Present,
-    /// Something that stays true, or that carries its date. The node answers if it has that, and
-    /// `behind` if not.
+    /// The method returns a fact that stays true, or one that names the time at which it was true.
+    /// A node that is behind answers if it has that fact, and otherwise returns the error `behind`.
     Past,
-    /// Nothing that could be out of date. The node answers as always.
+    /// The method needs nothing that could be out of date, so a node that is behind answers as
+    /// usual.
     Nothing,
 }
 
-/// A method as a type: called by the typed client, implemented by the back end.
+/// An RPC method as a type, which the typed client calls and the back end implements.
 pub trait MethodDef {
-    /// Name in requests.
+    /// The method's name in requests.
     const NAME: &'static str;
-    /// What it needs of its shard's state.
+    /// How fresh a state of its shard the method needs.
     const NEEDS: Needs;
-    /// Request.
+    /// The type of the request's parameters.
     type Params: JsonSchema + Check + Serialize + DeserializeOwned + Send;
-    /// Reply.
+    /// The type of the reply.
     type Reply: JsonSchema + Serialize + DeserializeOwned + Send;
 }
 
-/// A row of the table, for documents and the rate limit.
+/// One method's row in the table, from which the documentation and the rate limit are derived.
 #[derive(Clone, Copy, Debug)]
 pub struct MethodRow {
-    /// Name in requests.
+    /// The method's name in requests.
     pub name: &'static str,
-    /// What it does.
+    /// A description of what the method does.
     pub summary: &'static str,
-    /// For whom a replica of the shard answers it.
+    /// Which nodes may forward the method to a replica of its shard.
     pub forwarding: Forwarding,
-    /// What it needs of its shard's state.
+    /// How fresh a state of its shard the method needs.
     pub needs: Needs,
-    /// Who may call it.
+    /// Who may call the method.
     pub permission: Permission,
-    /// Who gets its answer on a closed network.
+    /// Who gets the method's answer on a closed network.
     pub audience: Audience,
     /// Cost of a call, in units of the rate limit.
     pub cost: u32,
-    /// An array parameter; each item of it costs `cost` again.
+    /// The name of an array parameter, if the call costs `cost` for each item of that array.
     pub cost_per_item: Option<&'static str>,
-    /// Whether it needs a WebSocket.
+    /// Whether the method can only be called over a WebSocket.
     pub websocket_only: bool,
-    /// Errors beside [`COMMON_ERRORS`].
+    /// The errors that the method can return in addition to [`COMMON_ERRORS`].
     pub errors: &'static [ErrorKind],
     /// The request type.
     pub params: TypeRow,
@@ -110,14 +118,14 @@ pub struct MethodRow {
     pub reply: TypeRow,
 }
 
-/// A type in a row.
+/// Describes the request or reply type of a method.
 #[derive(Clone, Copy, Debug)]
 pub struct TypeRow {
-    /// Its JSON schema. The named types that it uses are added to the generator.
+    /// Returns the type's JSON schema, and adds the named types that it uses to the generator.
     pub schema: fn(&mut SchemaGenerator) -> Schema,
     /// An example value.
     pub example: fn() -> Value,
-    /// The names of its fields, in order.
+    /// Returns the names of the type's fields, in order.
     pub fields: fn() -> &'static [&'static str],
 }
 
@@ -174,16 +182,17 @@ const PAYMENT_ERRORS: &[ErrorKind] = &[
 /// Errors of queries about accounts.
 const ACCOUNT_ERRORS: &[ErrorKind] = &[BadAddress, WrongPrefix, UnknownAccount, ShardUnavailable];
 
-/// Passes the rows to a macro: first the methods of the back end, then those of the server itself.
+/// The method table. This macro passes all rows to the macro `$callback`. The methods that the
+/// node's `Backend` implements come first, followed by those that the RPC server answers itself.
 ///
-/// The fourth column of a back end's method says how a request names its shard, and which nodes can
-/// answer it:
+/// In the rows for the `Backend`, the fourth column says which shard a request is about, and which
+/// nodes can answer it:
 ///
 /// | column | the request is answered by |
 /// | --- | --- |
 /// | `Own` | the node that was called |
-/// | `Cuts(field)` | any node of the shard that the field names: by an address, by the shard's word, or by a payment's id |
-/// | `Live(field)` | a replica of that shard, because followers have only its cuts |
+/// | `Cuts(field)` | any node of the shard that the request's `field` names, by an address, a shard name or a payment's id |
+/// | `Live(field)` | a replica of that shard, because the method needs the live state, which followers lack |
 /// | `Custom` | the nodes that a function of the server's router chooses |
 #[macro_export]
 macro_rules! for_each_method {
@@ -481,7 +490,7 @@ macro_rules! define {
             }
         )*
 
-        /// The table, in the order of the documents.
+        /// All methods, in the order in which the documentation lists them.
         pub static METHODS: &[MethodRow] = &[
             $(MethodRow {
                 name: $name,
@@ -534,7 +543,8 @@ pub fn find(name: &str) -> Option<&'static MethodRow> {
 }
 
 impl MethodRow {
-    /// The cost of a call with these parameters (JSON text).
+    /// Returns what a call costs in units of the rate limit. `params` is the JSON text of its
+    /// parameters, which matters for methods that charge for each item of an array.
     #[must_use]
     pub fn cost_of(&self, params: &str) -> u32 {
         let items = self

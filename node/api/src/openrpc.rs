@@ -41,6 +41,7 @@ pub fn text() -> &'static str {
     TEXT.get_or_init(|| document().to_string())
 }
 
+/// Describes one method in OpenRPC form, and adds the named types that it uses to `generator`.
 fn method(row: &MethodRow, generator: &mut SchemaGenerator) -> Value {
     let (request, reply) =
         ((row.params.schema)(generator).to_value(), (row.reply.schema)(generator).to_value());

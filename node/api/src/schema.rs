@@ -78,15 +78,15 @@ use serde_json::Value;
 )]
 #[serde(rename_all = "snake_case")]
 pub enum WaitFor {
-    /// Answer at once.
+    /// Answer as soon as the node has received the payment.
     Received,
-    /// Wait until a quorum has voted for it.
+    /// Wait until a quorum has voted for the payment.
     Certified,
-    /// Wait until it is irrevocable.
+    /// Wait until the payment is irrevocable.
     Final,
-    /// Wait for the epoch cut of the payer's shard that has it.
+    /// Wait until an epoch cut of the payer's shard includes the payment.
     Snapshotted,
-    /// Wait until the payee can spend it.
+    /// Wait until the payee can spend the money.
     Credited,
 }
 
@@ -116,16 +116,16 @@ pub enum Topic {
     /// Each change of one account. Needs `address`. The account need not exist yet.
     Account,
     /// Payments of the node's shard that reach one of `stages` at this node, many per event.
-    /// `credited` reports payments from other shards to accounts of this one; `expired` and
-    /// `rejected` those that this node had accepted.
+    /// `credited` reports payments from other shards to accounts of this one. `expired` and
+    /// `rejected` report only payments that this node had accepted.
     Stages,
     /// Each operation on one shared object that has run, in order and without omissions. Needs
-    /// `address`. With `from`, starts with earlier ones. Ends (`finished`) if operations from there
-    /// on were deleted.
+    /// `address`. With `from`, starts with earlier operations. Ends (`finished`) if the node has
+    /// deleted some of the requested operations.
     Object,
-    /// The answer of a method of a shared object that only reads: at once, and whenever it changes.
-    /// Needs `address`, `method` and `arguments`. Answers in between may be left out, the newest
-    /// never is.
+    /// The answer of a getter (a read-only method) of a shared object, sent at once and whenever it
+    /// changes. Needs `address`, `method` and `arguments`. Intermediate answers may be skipped, but
+    /// the newest is always sent.
     Answer,
 }
 
@@ -135,21 +135,21 @@ pub enum Topic {
 )]
 #[serde(rename_all = "snake_case")]
 pub enum Readiness {
-    /// It accepts payments and queries.
+    /// The node accepts payments and queries.
     Ready,
-    /// It is catching up with its shard, after a start or an outage.
+    /// The node is catching up with its shard, after a start or an outage.
     CatchingUp,
-    /// Too few replicas of its shard answer.
+    /// Too few replicas of the node's shard answer.
     NoQuorum,
     /// The shard has stopped making cuts, because its replicas reported two payments for the same
     /// slot.
     Forked,
-    /// It runs, but is degraded or about to fail because of a full disk, a wrong clock, or a shard
-    /// that makes no progress.
+    /// The node runs, but is degraded or about to fail because of a full disk, a wrong clock, or a
+    /// shard that makes no progress.
     Impaired,
     /// The store has failed, or the state root is wrong. The replica does not sign.
     Stopped,
-    /// It is shutting down.
+    /// The node is shutting down.
     Stopping,
 }
 
@@ -169,7 +169,7 @@ impl Readiness {
 macro_rules! display_as_in_json {
     ($($name:ty),*) => {$(
         impl $name {
-            /// The value in JSON.
+            /// Returns the name of this value in JSON.
             #[must_use]
             pub fn word(self) -> &'static str {
                 names::<Self>().get(self as usize).copied().unwrap_or_default()
@@ -217,16 +217,18 @@ pub struct SubmitTransaction {
 pub struct Submitted {
     /// Id of the payment.
     pub id: Hex32,
-    /// The stage it has reached.
+    /// The stage that the payment has reached.
     pub stage: Stage,
     /// Home shard of the payer.
     pub shard: ShardWord,
-    /// Epoch of the cut that has the payment or, before that cut, of the latest cut that can have
-    /// it, as in the receipt. From `final` on, if the call waits for that.
+    /// The epoch of the cut that includes the payment. Before that cut is decided, this is the
+    /// latest epoch whose cut can include it, as in the receipt. Present if the call waits for
+    /// `final` or a later stage.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<Decimal<u64>>,
-    /// The canonical receipt. From `final` on, if the call waits for that. `smt_getReceipt` returns
-    /// it too. Once the hand-overs in the receipts of one call exceed 2 MiB, further receipts are
+    /// The canonical receipt, which `smt_getReceipt` returns too. Present if the call waits for
+    /// `final` or a later stage. Each receipt repeats its shard's hand-overs, so a reply with many
+    /// receipts can be large. Once these hand-overs exceed 2 MiB in one call, further receipts are
     /// left out.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub receipt: Option<HexBytes>,
@@ -249,10 +251,10 @@ pub struct SubmitTransactions {
 /// Result of one payment of `smt_submitTransactions`: exactly one of the two fields is present.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SubmitOutcome {
-    /// If the payment has reached the wanted stage.
+    /// The payment, if it has reached the wanted stage.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub result: Option<Submitted>,
-    /// If it has not.
+    /// The error, if the payment has not reached the wanted stage.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<RpcError>,
 }
@@ -267,7 +269,8 @@ impl From<Result<Submitted, RpcError>> for SubmitOutcome {
 }
 
 impl SubmitOutcome {
-    /// The result itself. Having neither field is an error of the sender.
+    /// Converts the outcome to a `Result`. An outcome with neither field is malformed, and becomes
+    /// an `internal` error.
     ///
     /// # Errors
     /// Why the payment has not reached the wanted stage.
@@ -295,7 +298,7 @@ pub struct SubmittedAll {
 pub struct Faucet {
     /// The payee.
     pub address: AddressText,
-    /// Base units. The default and the maximum are in `smt_nodeInfo`.
+    /// The amount, in base units. `smt_nodeInfo` has the default and the maximum.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub amount: Option<Decimal<u64>>,
     /// The stage to wait for. By default the call returns when the payee can spend the money.
@@ -327,11 +330,11 @@ pub struct PaymentFields {
     pub seq: Decimal<u64>,
     /// Address of the payee.
     pub payee: AddressText,
-    /// Base units.
+    /// The amount, in base units.
     pub amount: Decimal<u64>,
     /// The memo; may be empty.
     pub memo: HexBytes,
-    /// A number of the wallet's choice, which tells payments with equal terms apart.
+    /// A number that the wallet chooses, which distinguishes payments that are otherwise equal.
     pub nonce: Decimal<u64>,
     /// The payer's signature, 64 bytes.
     pub signature: HexBytes,
@@ -357,23 +360,23 @@ pub struct Transaction {
     pub id: Hex32,
     /// The signed payment.
     pub payment: PaymentFields,
-    /// The stage it has reached, as known to this node.
+    /// The stage that the payment has reached, as far as this node knows.
     pub stage: Stage,
     /// Home shard of the payer.
     pub shard: ShardWord,
     /// Home shard of the payee.
     pub payee_shard: ShardWord,
-    /// Why it is waiting, rejected, void or expired, as an error kind.
+    /// Why the payment is waiting, rejected, void or expired, as an error kind.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// The last known batch with it.
+    /// The last known batch that contains the payment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub batch: Option<BatchPosition>,
-    /// Epoch of the cut that has the payment or, before that cut and from `final` on, of the latest
-    /// cut that can have it.
+    /// The epoch of the cut that includes the payment. If the payment is final but that cut is not
+    /// decided yet, this is the latest epoch whose cut can include it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<Decimal<u64>>,
-    /// Epoch of the cut of the payee's shard that credited it.
+    /// The epoch in which the payee's shard credited the payment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub credited_epoch: Option<Decimal<u64>>,
 }
@@ -405,9 +408,9 @@ pub struct IncomingPayment {
     pub payer: AddressText,
     /// Home shard of the payer.
     pub shard: ShardWord,
-    /// Base units.
+    /// The amount, in base units.
     pub amount: Decimal<u64>,
-    /// Epoch of the cut of the payer's shard that has it.
+    /// The epoch of the payer's shard whose cut includes the payment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<Decimal<u64>>,
 }
@@ -417,7 +420,7 @@ pub struct IncomingPayment {
 pub struct AccountSnapshot {
     /// Epoch of the cut.
     pub epoch: Decimal<u64>,
-    /// Base units; 0 if the cut does not have the account.
+    /// The balance in base units, or 0 if the account did not exist at that cut.
     pub balance: Decimal<u64>,
     /// Next seq in this cut.
     pub next_seq: Decimal<u64>,
@@ -432,7 +435,7 @@ pub struct Account {
     pub shard: ShardWord,
     /// Spendable balance in base units.
     pub balance: Decimal<u64>,
-    /// The seq for its next payment.
+    /// The seq for the account's next payment.
     pub next_seq: Decimal<u64>,
     /// Incoming payments that are not spendable yet, at most 100, oldest first.
     pub incoming: Vec<IncomingPayment>,
@@ -449,8 +452,9 @@ pub struct AccountHistory {
     /// The `next` of the previous page; absent for the newest page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub before: Option<String>,
-    /// Asks for the entries after this one, oldest first: a `cursor`, or the `next` of such a page.
-    /// The empty string stands for the oldest entry that the node has. Excludes `before`.
+    /// Requests the entries after this position, oldest first. Use an entry's `cursor`, or the
+    /// `next` of a page that was requested with `after`. The empty string starts at the oldest
+    /// entry that the node has. Cannot be combined with `before`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after: Option<String>,
     /// Number of entries, 1 to 100. Default 100.
@@ -463,11 +467,11 @@ pub struct AccountHistory {
 pub struct HistoryEntry {
     /// Id of the payment.
     pub id: Hex32,
-    /// The account's side.
+    /// Whether the account has sent or received the payment.
     pub direction: Direction,
     /// The other account.
     pub counterparty: AddressText,
-    /// Base units.
+    /// The amount, in base units.
     pub amount: Decimal<u64>,
     /// The fee that the account has paid beside the amount; absent if there was none.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -478,36 +482,36 @@ pub struct HistoryEntry {
     pub stage: Stage,
     /// The memo, which may be a [call](formats.md#payment).
     pub memo: HexBytes,
-    /// True if it is an object's reply that brings money back. It has the seq of the payment that
-    /// it answers, and no memo.
+    /// True if the entry is an object's reply that returns money. Such an entry has the seq of the
+    /// payment that it answers, and no memo.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub returned: Option<bool>,
-    /// Why the object has refused that payment.
+    /// For a reply that returns money, why the object has refused the original payment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refusal: Option<Refusal>,
-    /// True if it is no payment, but the sum of the fees that a fee account has collected in
-    /// `epoch`. The counterparty is then the account itself.
+    /// True if the entry is not a payment, but the sum of the fees that a fee account has collected
+    /// in `epoch`. The counterparty is then the account itself.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub collected: Option<bool>,
-    /// Epoch of the account's shard that has the payment.
+    /// The epoch of the account's shard whose cut includes the payment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<Decimal<u64>>,
-    /// The entry's position, for `before` and `after`. It is the same at every node, and later
-    /// entries have greater ones, compared as strings.
+    /// The entry's position, for use in `before` and `after`. It is the same at every node, and
+    /// later entries have greater cursors when compared as strings.
     pub cursor: String,
 }
 
 /// Reply of `smt_getAccountHistory`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct History {
-    /// Newest first; with `after`, oldest first. Within an epoch, the order is the same on all
-    /// nodes, but is not that of time.
+    /// The entries, newest first, or oldest first with `after`. Within an epoch, the order is the
+    /// same on all nodes, but is not chronological.
     pub entries: Vec<HistoryEntry>,
-    /// Cursor of the next page with older payments; absent at the end. With `after` it is always
-    /// present, and is the `after` of the next request.
+    /// The `before` for the next page, which has older payments. Absent on the last page. If the
+    /// request had `after`, this is always present, and is the `after` for the next request.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
-    /// The node has no payments from before this epoch; absent if it has all.
+    /// The first epoch of which the node has the payments. Absent if it has all epochs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_epoch: Option<Decimal<u64>>,
 }
@@ -540,12 +544,12 @@ pub struct Proof {
     pub header: HexBytes,
     /// A quorum of signatures; empty at epoch 0, which the genesis defines.
     pub signatures: Vec<HeaderSignature>,
-    /// The canonical trie path from the header's state root to the account or value, or to its
-    /// absence.
+    /// The canonical trie path from the header's state root to the account or value. If there is no
+    /// such account or value, the path proves that.
     pub proof: HexBytes,
-    /// The newest global proof with the path from the proven root, some KB: a file for
-    /// `smt-node light verify`. Absent if there is no proof yet, or if this node no longer has the
-    /// state of the proven cut.
+    /// A file of a few KB for `smt-node light verify`: the newest global proof, with the path from
+    /// the proven root. Absent if there is no proof yet, or if this node no longer has the state of
+    /// the proven cut.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub light: Option<HexBytes>,
 }
@@ -574,8 +578,8 @@ pub struct SnapshotQuery {
     /// The epoch; absent for the newest.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<Decimal<u64>>,
-    /// A round of the hierarchy, for the newest header stamped before it ended. Ignored if `epoch`
-    /// is given.
+    /// Requests the newest header that was stamped before the end of this round of the global cut.
+    /// Ignored if `epoch` is given.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub round: Option<Decimal<u64>>,
 }
@@ -616,8 +620,8 @@ pub struct GlobalCutQuery {
     /// One of the last 64 rounds; absent for the newest.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub round: Option<Decimal<u64>>,
-    /// A triangle of shards: the beginning of their words, like `0.2`. Absent for the whole
-    /// network.
+    /// A triangle of shards, given as the common beginning of their names, such as `0.2`. Absent
+    /// for the whole network.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub triangle: Option<ShardWord>,
 }
@@ -627,24 +631,27 @@ pub struct GlobalCutQuery {
 pub struct Part {
     /// The shard or triangle.
     pub triangle: ShardWord,
-    /// The round whose state this is. It is earlier than the cut's round if the triangle is silent.
+    /// The round that this state is from. It is earlier than the cut's round if the triangle is
+    /// silent, which means that no newer state has arrived from it.
     pub round: Decimal<u64>,
     /// Digest of the shard's header, or root over the headers of all its shards.
     pub root: Hex32,
-    /// The shard's epoch; of a triangle, the smallest.
+    /// The shard's epoch, or the smallest epoch among the triangle's shards.
     pub epoch: Decimal<u64>,
     /// Sum of all balances in base units.
     pub supply: Decimal<u128>,
-    /// Money sent between its shards but not credited yet, in base units.
+    /// Money that was sent between the triangle's shards but is not credited yet, in base units.
     pub in_flight: Decimal<u128>,
-    /// Money credited between its shards that the cut does not record as sent, because the payer's
-    /// shard is silent, in base units.
+    /// Money that one of the triangle's shards has credited, but that its sender has not sent
+    /// according to this cut, in base units. This happens if the cut has an outdated header of the
+    /// payer's shard.
     pub early: Decimal<u128>,
-    /// Number of its parts that may have newer headers of that round: silent shards and triangles,
-    /// and shards whose time is ahead.
+    /// The number of the triangle's parts that may have newer headers for this round. These are
+    /// shards and triangles from which no state has arrived for the round, and shards whose time is
+    /// ahead.
     pub open: u32,
-    /// The newest stamp in it, microseconds since 1970. It is after the cut's `end_us` if a shard's
-    /// time is ahead.
+    /// The newest timestamp of the headers in this part, in microseconds since 1970. It is after
+    /// the cut's `end_us` if a shard's time is ahead.
     pub time_us: Decimal<u64>,
     /// The canonical record.
     pub record: HexBytes,
@@ -655,7 +662,8 @@ pub struct Part {
 pub struct GlobalCut {
     /// Number of the round.
     pub round: Decimal<u64>,
-    /// Time limit of its headers, microseconds since 1970.
+    /// The end of the round, in microseconds since 1970. Headers stamped up to this time belong to
+    /// the cut.
     pub end_us: Decimal<u64>,
     /// Root over the headers. It identifies the cut.
     pub root: Hex32,
@@ -666,13 +674,14 @@ pub struct GlobalCut {
     pub supply: Decimal<u128>,
     /// Money sent but not credited yet, in base units.
     pub in_flight: Decimal<u128>,
-    /// Money credited that the cut does not record as sent, because the payer's shard is silent, in
-    /// base units.
+    /// Money that a shard has credited, but that its sender has not sent according to this cut, in
+    /// base units. This happens if the cut has an outdated header of the payer's shard.
     pub early: Decimal<u128>,
-    /// Number of parts that may have newer headers: silent shards and triangles, and shards whose
-    /// time is ahead. If it is 0, all replicas have the same root.
+    /// The number of parts that may have newer headers for this round. These are shards and
+    /// triangles from which no state has arrived for the round, and shards whose time is ahead. If
+    /// the number is 0, all replicas have the same root.
     pub open: u32,
-    /// The three triangles or shards that it is made of; none in a network of one shard.
+    /// The three triangles or shards that make up this cut. Empty in a network of one shard.
     pub parts: Vec<Part>,
 }
 
@@ -708,15 +717,15 @@ pub struct Peer {
     pub peer_id: String,
     /// Whether a connection is open.
     pub connected: bool,
-    /// Number of messages waiting for it.
+    /// The number of messages that are waiting to be sent to the peer.
     pub waiting: u32,
-    /// The last address at which it was reached.
+    /// The last address at which the peer was reached.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub multiaddr: Option<String>,
-    /// Its shard, if it is a replica.
+    /// The peer's shard, if it is a replica.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shard: Option<ShardWord>,
-    /// Its index in the committee, if it is a replica.
+    /// The peer's index in its committee, if it is a replica.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replica: Option<u8>,
     /// Last measured round trip, microseconds.
@@ -759,7 +768,7 @@ pub struct FaucetInfo {
 pub struct ReplicaQuery {
     /// Shard of the replica.
     pub shard: ShardWord,
-    /// Its index in the committee.
+    /// The replica's index in the committee.
     pub replica: u8,
 }
 
@@ -770,8 +779,8 @@ pub struct NodeInfo {
     pub network: u32,
     /// What the network's keys and money are worth.
     pub kind: NetworkKind,
-    /// Whether it is a [closed network](../concepts/privacy.md), which shows an object's state and
-    /// log only to its owner.
+    /// Whether this is a [closed network](../concepts/privacy.md), which shows an object's state
+    /// and log only to its owner.
     pub closed: bool,
     /// Prefix of addresses: `smtdev`, `smttest` or `smt`, by the kind of network.
     pub address_prefix: String,
@@ -783,7 +792,7 @@ pub struct NodeInfo {
     pub api_version: String,
     /// Shard of this node.
     pub shard: ShardWord,
-    /// Its index in the committee; 255 for a follower.
+    /// This node's index in the committee, or 255 for a follower.
     pub replica: u8,
     /// Levels of the network: 3^level shards.
     pub level: u8,
@@ -791,15 +800,15 @@ pub struct NodeInfo {
     pub committee_size: u8,
     /// Number of signatures in a quorum.
     pub quorum: u8,
-    /// Newest decided epoch of its shard.
+    /// The newest decided epoch of this node's shard.
     pub epoch: Decimal<u64>,
-    /// First epoch with all its payments; 0 if this node has all payments ever made.
+    /// The first epoch of which this node has all payments, or 0 if it has all payments ever made.
     pub first_epoch: Decimal<u64>,
     /// Length of an epoch, milliseconds.
     pub epoch_ms: u32,
-    /// Whether it is ready.
+    /// Whether the node is ready to serve clients.
     pub readiness: Readiness,
-    /// Why it is not ready; empty when it is.
+    /// Why the node is not ready. Empty if it is ready.
     pub readiness_reasons: Vec<String>,
     /// The time of this node's shard, microseconds since 1970. For an operation's expiry use
     /// `smt_getTime`, because shards can differ.
@@ -808,7 +817,8 @@ pub struct NodeInfo {
     pub uptime_ms: Decimal<u64>,
     /// Largest Lamport value of this replica.
     pub lamport: Decimal<u64>,
-    /// Payments of its shard that have become final here since the start of the process.
+    /// The number of payments of this node's shard that have become final here since the process
+    /// started.
     pub payments: Decimal<u64>,
     /// Number of connected replicas.
     pub peers: u32,
@@ -850,7 +860,7 @@ pub struct GenesisShard {
     pub shard: ShardWord,
     /// Digest of the committee, as votes and receipts name it.
     pub committee: Hex32,
-    /// Element of the committee, as snapshot headers name it.
+    /// The committee's Poseidon hash, by which snapshot headers identify it.
     pub element: Hex32,
     /// Number of signatures in a quorum.
     pub quorum: u8,
@@ -889,7 +899,8 @@ pub struct GenesisReply {
     /// this API are always base units.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub currency: Option<String>,
-    /// The committees of `triangle`, in shard order. The file has all.
+    /// The committees of the requested `triangle`, in shard order. The genesis file has all
+    /// committees.
     pub shards: Vec<GenesisShard>,
     /// Digest of the genesis file, domain `GenesisFile`.
     pub file_digest: Hex32,
@@ -899,10 +910,10 @@ pub struct GenesisReply {
     /// The canonical genesis file, if it has at most 1 MiB.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub file: Option<HexBytes>,
-    /// The length of a longer file. Fetch it in parts, with `offset`.
+    /// The file's length in bytes, if it exceeds 1 MiB. Fetch such a file in parts, with `offset`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub file_bytes: Option<u32>,
-    /// 1 MiB of the file from `offset` on, or the rest.
+    /// Up to 1 MiB of the file, starting at the requested `offset`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub part: Option<HexBytes>,
     /// The key for proofs of the state, if the genesis file has one: 296 bytes, compressed.
@@ -912,9 +923,10 @@ pub struct GenesisReply {
     /// covers it. Absent if there is no key, which counts as 0 in the genesis hash.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub verifying_key_hash: Option<Hex32>,
-    /// Whom a reader of proofs trusts beside the committees, because they could forge proofs:
-    /// `everybody` for a built-in key, the `coordinator` of a test network, or all participants of
-    /// a `ceremony` together. Absent if there is no key.
+    /// Who could forge proofs, and must therefore be trusted in addition to the committees. It is
+    /// `everybody` for a built-in key, and `coordinator` for a test network whose key one person
+    /// has made. It is `ceremony` if all participants of the setup ceremony would have to collude.
+    /// Absent if there is no key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trust: Option<String>,
 }
@@ -942,10 +954,10 @@ pub struct Subscribe {
     /// The shard, for topic `epochs`; absent for the node's own.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shard: Option<ShardWord>,
-    /// The first epoch wanted, for topic `epochs`. Sends the headers from this epoch on, then new
-    /// ones, without omissions. So a client that has lost its connection can continue after its
-    /// last epoch. If the node lacks headers, it sends a `GapEvent`. For topic `object`, the first
-    /// ordinal wanted.
+    /// For topic `epochs`, the first epoch wanted. The node sends the headers from this epoch on
+    /// and then new ones, without omissions, so a client that has lost its connection can continue
+    /// after its last epoch. If the node lacks headers, it sends a `GapEvent`. For topic `object`,
+    /// the first ordinal wanted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<Decimal<u64>>,
     /// The stages, for topic `stages`: one or more of `certified`, `final`, `snapshotted`,
@@ -955,11 +967,11 @@ pub struct Subscribe {
     /// Id of the method, for topic `answer`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub method: Option<u32>,
-    /// Its arguments, a CBOR array, for topic `answer`.
+    /// The method's arguments as a CBOR array, for topic `answer`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub arguments: Option<HexBytes>,
-    /// For topic `answer`: whether answers come as [patches in binary
-    /// messages](rpc-methods.md#patches). Default `false`: whole, in JSON.
+    /// For topic `answer`, whether answers are sent as [patches in binary
+    /// messages](rpc-methods.md#patches). By default, each answer is sent whole, in JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub patches: Option<bool>,
 }
@@ -993,7 +1005,7 @@ pub struct EpochEvent {
     pub shard: ShardWord,
     /// The epoch.
     pub epoch: Decimal<u64>,
-    /// Digest of its header.
+    /// The digest of the epoch's header.
     pub digest: Hex32,
     /// Sum of all balances of the shard, in base units.
     pub supply: Decimal<u128>,
@@ -1017,13 +1029,13 @@ pub struct TransactionEvent {
     pub id: Hex32,
     /// The stage.
     pub stage: Stage,
-    /// Why it is waiting, rejected, void or expired, as an error kind.
+    /// Why the payment is waiting, rejected, void or expired, as an error kind.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// The epoch in which it is final.
+    /// The epoch in which the payment is final.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<Decimal<u64>>,
-    /// Epoch of the cut of the payee's shard that credited it.
+    /// The epoch in which the payee's shard credited the payment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub credited_epoch: Option<Decimal<u64>>,
 }
@@ -1035,7 +1047,7 @@ pub struct AccountEvent {
     pub address: AddressText,
     /// Spendable balance in base units.
     pub balance: Decimal<u64>,
-    /// The seq for its next payment.
+    /// The seq for the account's next payment.
     pub next_seq: Decimal<u64>,
 }
 
@@ -1060,12 +1072,12 @@ pub enum Event {
 }
 
 impl Event {
-    /// Approximate memory in bytes while it waits for its reader.
+    /// Estimates the memory that this event takes while it waits for its reader, in bytes.
     #[must_use]
     pub fn bytes(&self) -> usize {
         match self {
             Event::Stages(text) => text.bytes(),
-            // Hex doubles their length.
+            // Hex encoding doubles the length of the operation's byte strings.
             Event::Operation(operation) => {
                 operation.bytes().saturating_mul(2).saturating_add(1_024)
             }
@@ -1091,14 +1103,15 @@ inline_schema!(Event, |generator| {
 pub struct Notification {
     /// Id of the subscription.
     pub subscription: String,
-    /// Its topic.
+    /// The subscription's topic.
     pub topic: Topic,
     /// The event.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub event: Option<Event>,
-    /// Why the server has ended the subscription: `slow_reader` (events were dropped: subscribe
-    /// again and read the state again), `behind` (this node has no recent state of the shard:
-    /// subscribe at another one), `finished` (no more events can come) or `stopping`.
+    /// Why the server has ended the subscription. `slow_reader` means that events were dropped, so
+    /// subscribe again and read the state again. `behind` means that this node has no recent state
+    /// of the shard, so subscribe at another node. `finished` means that no more events can come,
+    /// and `stopping` that the node is shutting down.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub closed: Option<String>,
     /// For topic `answer`: `true` if the next notification belongs to [the same

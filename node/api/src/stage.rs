@@ -1,4 +1,4 @@
-//! How far a payment has come, in the interface's words.
+//! The stages of a payment, as the RPC interface reports them.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -12,25 +12,25 @@ use std::time::Duration;
 )]
 #[serde(rename_all = "snake_case")]
 pub enum Stage {
-    /// A replica has it in memory.
+    /// A replica has the payment in memory.
     Received,
-    /// A quorum has voted for it. It will be applied unless the payer has signed a second payment
-    /// with the same seq.
+    /// A quorum has voted for the payment. It will be applied unless the payer has signed a second
+    /// payment with the same seq.
     Certified,
-    /// A quorum of replicas has applied it durably. It is paid, irrevocably.
+    /// A quorum of replicas has applied the payment durably. It is irrevocable.
     Final,
-    /// A decided epoch cut of the payer's shard has it.
+    /// A decided epoch cut of the payer's shard includes the payment.
     Snapshotted,
-    /// A proof of the global state covers it.
+    /// A proof of the global state covers the payment.
     Proven,
-    /// Payee's side: final in the payer's shard, but not spendable yet.
+    /// On the payee's side: the payment is final in the payer's shard, but not spendable yet.
     Incoming,
-    /// Payee's side: part of the payee's balance.
+    /// On the payee's side: the money is part of the payee's balance.
     Credited,
-    /// Refused permanently. It was never certified.
+    /// The payment is refused permanently, and was never certified.
     Rejected,
-    /// A cut has voided its slot, because the payer has signed two payments with that seq. It will
-    /// never be applied.
+    /// A cut has voided the payment's seq, because the payer has signed two payments with it. The
+    /// payment will never be applied.
     Void,
     /// This node has stopped retrying. The payment may still succeed, so resubmit the same bytes
     /// and never sign another payment with that seq. The node remembers this for ten minutes.
@@ -48,10 +48,11 @@ pub const STAGES_FOLLOWED: [Stage; 7] = [
     Stage::Void,
 ];
 
-/// How long the outcome of abandoned payments is remembered.
+/// How long a node remembers the outcome of a payment that it has stopped retrying.
 pub const GIVEN_UP_KEPT: Duration = Duration::from_secs(600);
 
-/// For how many payments, the newest ones: about 5 MB.
+/// The greatest number of abandoned payments whose outcome a node remembers. It keeps the newest,
+/// in about 5 MB.
 pub const GIVEN_UP_MAX: usize = 16_384;
 
 /// Orders stages by progress on the payer's side.
@@ -68,7 +69,7 @@ pub fn rank(stage: Stage) -> u8 {
     }
 }
 
-/// The interface's name for a stage.
+/// Converts a stage of the consensus protocol to the stage that the RPC interface reports.
 #[must_use]
 pub fn core_stage(stage: smt_consensus::Stage) -> Stage {
     match stage {
@@ -80,7 +81,8 @@ pub fn core_stage(stage: smt_consensus::Stage) -> Stage {
     }
 }
 
-/// The final stage of a payment that a replica has abandoned.
+/// Returns the stage to report for a payment that a replica has stopped retrying for the reason
+/// `reject`.
 #[must_use]
 pub fn end_stage(reject: &Reject) -> Stage {
     match reject {

@@ -1,7 +1,9 @@
-//! The queue between the source of a subscription's events and its connection.
+//! The queue between the producer of a subscription's events and the connection that sends them to
+//! the client.
 //!
-//! Events wait in order. Of a getter's answers only the newest waits, and all its watchers share
-//! it.
+//! Ordinary events are queued in order. A subscription that watches a *getter* (an object's
+//! read-only method) is different: only the newest answer is kept, and all subscriptions to that
+//! getter share one copy of it.
 
 use crate::error::RpcError;
 use crate::memory::{Charge, Share};
@@ -15,7 +17,7 @@ use tokio::sync::Notify;
 /// An answer of a watched getter.
 #[derive(Debug)]
 pub struct Version {
-    /// Versions with the same number have the same answer.
+    /// Identifies the answer: versions with the same number have the same answer.
     pub number: u64,
     /// The answer.
     pub outcome: Result<Vec<u8>, RpcError>,
@@ -31,27 +33,29 @@ impl Version {
         Version { number: ISSUED.fetch_add(1, Ordering::Relaxed), outcome, patch: None }
     }
 
-    /// The most memory that it takes, about. A patch is at most as long as the answer.
+    /// Estimates the most memory that this version takes, in bytes. The answer counts twice,
+    /// because its patch can be as long.
     #[must_use]
     pub fn bytes(&self) -> usize {
         self.outcome.as_ref().map_or_else(|error| error.message.len(), Vec::len).saturating_mul(2)
     }
 }
 
-/// What the subscriptions of one connection share. The connection takes no answers while somebody
-/// else holds its lock.
+/// A lock that all subscriptions of one connection share. While a producer holds it, the connection
+/// takes no answers from their queues. So a producer can update several getters' answers without
+/// the client seeing only some of them.
 #[derive(Clone, Debug, Default)]
 pub struct Outlet(Arc<Mutex<()>>);
 
 impl Outlet {
-    /// Differs from that of every other outlet that exists.
+    /// Returns an id that differs from that of every other live outlet.
     #[must_use]
     pub fn id(&self) -> usize {
         Arc::as_ptr(&self.0).addr()
     }
 
-    /// The answers that are sent under one lock reach the client as one change. Ending a
-    /// subscription takes the lock too.
+    /// Locks the outlet. Answers that are sent while the lock is held reach the client together, as
+    /// one change. Ending a subscription takes this lock too.
     pub fn lock(&self) -> MutexGuard<'_, ()> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -62,9 +66,10 @@ impl Outlet {
 pub enum Delivery {
     /// An event, with the memory held for it.
     Event(Event, Charge),
-    /// The answer at an ordinal.
+    /// A getter's answer, with the ordinal of the last operation that it reflects.
     Answer(u64, Arc<Version>),
-    /// The reason of [`EventSink::end`], or `finished` if all sinks were dropped.
+    /// The subscription has ended, with the reason that was given to [`EventSink::end`], or
+    /// `finished` if all sinks were dropped.
     End(&'static str),
 }
 
@@ -105,8 +110,8 @@ impl Queue {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Changes the state and wakes the receiver, unless the subscription has ended. Returns whether
-    /// it goes on.
+    /// Applies `change` to the state and wakes the receiver, unless the subscription has already
+    /// ended. Returns whether the subscription is still open afterwards.
     fn update(&self, change: impl FnOnce(&mut State)) -> bool {
         let mut state = self.lock();
         if state.end.is_some() {
@@ -126,10 +131,12 @@ impl Queue {
 
     fn end(&self, reason: &'static str) {
         let _together = self.outlet.lock();
-        // Nobody would be charged for the answer any more.
+        // Drop any answer that has not been sent. Once the subscription has ended, no client would
+        // be charged for that answer's memory.
         self.update(|state| (state.end, state.answer) = (Some(reason), None));
     }
 
+    /// Waits until the state satisfies `holds`.
     async fn until(&self, holds: impl Fn(&State) -> bool) {
         loop {
             let changed = self.senders.notified();
@@ -142,21 +149,22 @@ impl Queue {
 }
 
 impl EventSink {
-    /// A queue for at most `capacity` events, and as many bytes as `memory` permits.
+    /// Creates a queue that holds at most `capacity` events, and only as many bytes as `memory`
+    /// permits.
     pub fn new(capacity: usize, memory: Share, outlet: Outlet) -> (EventSink, EventSource) {
         let (state, senders) = Default::default();
         let queue = Arc::new(Queue { state, capacity: capacity.max(1), outlet, senders });
         (EventSink(Arc::new(Sender { queue: queue.clone(), memory })), EventSource(queue))
     }
 
-    /// The outlet of its connection.
+    /// Returns the outlet of this subscription's connection.
     #[must_use]
     pub fn outlet(&self) -> &Outlet {
         &self.0.queue.outlet
     }
 
-    /// Queues an event. Returns `false` if the subscription has ended (unsubscribed, disconnected
-    /// or queue full): then drop the sink.
+    /// Queues an event. Returns `false` if the subscription has ended, because the client has
+    /// unsubscribed or disconnected, or the queue is full. The caller should then drop the sink.
     #[must_use]
     pub fn send(&self, event: Event) -> bool {
         let Some(charge) = self.hold(event.bytes()) else { return false };
@@ -166,8 +174,9 @@ impl EventSink {
         })
     }
 
-    /// The same, but waits for space in the queue: for events that can be read again and must not
-    /// be lost. Use one task per sink.
+    /// Queues an event like `send`, but waits until the queue has room instead of ending the
+    /// subscription when it is full. This suits a producer that reads stored events, and so can go
+    /// at the client's pace. Only one task may use a sink in this way.
     pub async fn send_in_turn(&self, event: Event) -> bool {
         self.0
             .queue
@@ -176,19 +185,20 @@ impl EventSink {
         self.send(event)
     }
 
-    /// Sends an answer in place of one that still waits.
+    /// Queues a getter's answer, replacing any answer that has not been sent yet.
     pub fn send_answer(&self, ordinal: u64, version: Arc<Version>) {
         self.0.queue.update(|state| state.answer = Some((ordinal, version)));
     }
 
-    /// Counts `bytes` that are kept for the subscription as memory of its connection. Ends the
-    /// subscription if that has no more.
+    /// Charges `bytes` that are kept for this subscription to its connection's memory. If the
+    /// connection has no room, ends the subscription as `slow_reader` and returns `None`.
     #[must_use]
     pub fn hold(&self, bytes: usize) -> Option<Charge> {
         self.0.memory.take(bytes).inspect_err(|_| self.end("slow_reader")).ok()
     }
 
-    /// Ends the subscription after the queued events. The first reason counts.
+    /// Ends the subscription once the queued events are delivered. If it has already ended, the
+    /// first reason is kept.
     pub fn end(&self, reason: &'static str) {
         self.0.queue.end(reason);
     }
@@ -206,7 +216,8 @@ impl EventSink {
 }
 
 impl EventSource {
-    /// Takes what comes next. If there is nothing, `waker` is woken once when there is.
+    /// Takes the next event, or else the waiting answer, or else the subscription's end. If there
+    /// is none of these, returns `None` and wakes `waker` once something arrives.
     pub fn take(&self, waker: &Waker) -> Option<Delivery> {
         let mut state = self.0.lock();
         if state.events.len() == self.0.capacity {

@@ -22,9 +22,9 @@ pub struct TrafficSample {
 /// Counters since the endpoint's start.
 #[derive(Debug)]
 pub struct Traffic {
-    /// In the order of [`METHODS`].
+    /// The number of calls of each method, in the order of [`METHODS`].
     calls: Vec<AtomicU64>,
-    /// In the order of [`ErrorKind::ALL`].
+    /// The number of errors of each kind, in the order of [`ErrorKind::ALL`].
     errors: Vec<AtomicU64>,
 }
 

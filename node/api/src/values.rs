@@ -1,10 +1,15 @@
-//! Between the byte form of data, CBOR, and JSON, by the types of a description.
+//! Converts the arguments and answers of objects between CBOR, which programs use, and JSON. The
+//! types in the object's interface description guide the conversion.
 //!
-//! Each value has one byte form: shortest heads, no tags, definite lengths, floats in 8 bytes, a
-//! record as the array of its fields. In JSON, wide integers are decimal strings, bytes are hex and
-//! addresses are bech32m, as everywhere in the node's interface. JSON has no numbers for
-//! `Infinity`, `-Infinity` and `NaN`, so they are strings. Errors repeat no value that may be a
-//! secret in the wrong place.
+//! Each value has exactly one CBOR form. The *head* of a value, which holds its type and its length
+//! or number, is as short as possible. There are no tags and no indefinite lengths. A float takes 8
+//! bytes, and a record is the array of its fields.
+//!
+//! In JSON, integers of 64 bits or more are decimal strings, bytes are hex and addresses are
+//! bech32m, as everywhere in the node's interface. `Infinity`, `-Infinity` and `NaN` are strings,
+//! because JSON has no numbers for them.
+//!
+//! Errors never quote a value that may be a secret pasted in the wrong place.
 
 use ciborium::Value as Cbor;
 use serde_json::value::RawValue;
@@ -16,18 +21,19 @@ use smt_types::Address;
 use smt_types::address::Hrp;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The first three bits of a CBOR value.
+/// CBOR's major types, which are the first three bits of a value.
 const UNSIGNED: u8 = 0;
 const NEGATIVE: u8 = 1;
 const BYTES: u8 = 2;
 const TEXT: u8 = 3;
 const ARRAY: u8 = 4;
 
-/// Most characters of a value in a log or an error.
+/// The greatest number of characters of a value that a log or an error shows.
 const SHOWN_CHARS_MAX: usize = 200;
 
-/// Arguments as the command line has them, one for each of the method's. Texts, addresses, bytes
-/// and words are taken as they are, the rest is JSON. Options at the end may be left out.
+/// Encodes command-line arguments for `method` as a CBOR array. `given` has one string per
+/// parameter. Texts, addresses, bytes and the names of enum variants are taken literally, and
+/// everything else is parsed as JSON. Optional parameters at the end may be left out.
 pub fn arguments(method: &Method, given: &[String], hrp: Hrp) -> Result<Vec<u8>, String> {
     let missing = method.arguments.get(given.len()..);
     if !missing
@@ -53,6 +59,7 @@ pub fn arguments(method: &Method, given: &[String], hrp: Hrp) -> Result<Vec<u8>,
     Ok(bytes)
 }
 
+/// Converts one command-line argument of the type `of` to JSON.
 fn parse(of: &Type, text: &str) -> Result<Value, String> {
     match of {
         Type::Plain(Plain::String | Plain::Char | Plain::Address | Plain::F32 | Plain::F64) => {
@@ -65,8 +72,11 @@ fn parse(of: &Type, text: &str) -> Result<Value, String> {
         }
         Type::Option { option } if text != "null" => parse(option, text),
         _ => exact_json(text).map_err(|_| {
-            let hint =
-                if let Type::Record { fields, .. } = of { such_as(fields) } else { String::new() };
+            let hint = if let Type::Record { fields, .. } = of {
+                record_hint(fields)
+            } else {
+                String::new()
+            };
             format!(
                 "expected {of}{hint}, but `{}` is not JSON",
                 shortened(&one_line(unless_secret(text)))
@@ -75,8 +85,8 @@ fn parse(of: &Type, text: &str) -> Result<Value, String> {
     }
 }
 
-/// An example of a record for an error, with the fields that it needs.
-fn such_as(fields: &[Named]) -> String {
+/// Returns a hint for an error message, with an example of a record that has all required `fields`.
+fn record_hint(fields: &[Named]) -> String {
     let field = |Named { name, of }: &Named| match of {
         Type::Option { .. } => None,
         Type::Plain(plain) if plain.integers().is_some() => Some(format!(r#""{name}":20"#)),
@@ -85,7 +95,7 @@ fn such_as(fields: &[Named]) -> String {
     format!(", such as '{{{}}}'", fields.iter().filter_map(field).collect::<Vec<_>>().join(","))
 }
 
-/// Cuts a long text, and adds its length.
+/// Truncates a long text for display, and appends its full length.
 pub fn shortened(text: &str) -> String {
     let start: String = text.chars().take(SHOWN_CHARS_MAX).collect();
     if start.len() == text.len() {
@@ -95,8 +105,8 @@ pub fn shortened(text: &str) -> String {
     }
 }
 
-/// JSON with floats that are rounded correctly. Those of `serde_json` can be wrong in the last
-/// digit. Integers beyond 64 bits become strings.
+/// Parses JSON, but parses each float again from its text, because `serde_json` can round the last
+/// digit wrongly. Integers that exceed 64 bits become strings.
 fn exact_json(text: &str) -> serde_json::Result<Value> {
     match serde_json::from_str(text)? {
         Value::Array(_) => serde_json::from_str::<Vec<&RawValue>>(text)?
@@ -121,7 +131,7 @@ fn head(kind: u8, number: usize, to: &mut Vec<u8>) {
     integer(kind, u64::try_from(number).unwrap_or(u64::MAX), to);
 }
 
-/// Kind and number, in the shortest form.
+/// Appends a CBOR head with the major type `kind` and the argument `number`, in the shortest form.
 fn integer(kind: u8, number: u64, to: &mut Vec<u8>) {
     let bytes = number.to_be_bytes();
     let (small, length) = match number {
@@ -135,12 +145,14 @@ fn integer(kind: u8, number: u64, to: &mut Vec<u8>) {
     to.extend(bytes.iter().skip(bytes.len().saturating_sub(length)));
 }
 
-fn run(kind: u8, bytes: &[u8], to: &mut Vec<u8>) {
+/// Appends a CBOR byte string or text string, depending on `kind`.
+fn write_string(kind: u8, bytes: &[u8], to: &mut Vec<u8>) {
     head(kind, bytes.len(), to);
     to.extend(bytes);
 }
 
-/// Writes a JSON value in its byte form. Fails with what is wanted.
+/// Appends the CBOR form of the JSON `value`, which must have the type `of`. An error describes
+/// what was expected.
 fn write(of: &Type, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), String> {
     let wrong = || match of {
         Type::Plain(Plain::Address) => {
@@ -161,9 +173,11 @@ fn write(of: &Type, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), Str
         Type::Plain(of) => plain(*of, value, hrp, to).ok_or_else(wrong)?,
         Type::Option { .. } if value.is_null() => to.push(0xf6),
         Type::Option { option } => write(option, value, hrp, to)?,
-        Type::Bytes { bytes: len } => {
-            run(BYTES, &bytes(value).filter(|bytes| bytes.len() == *len).ok_or_else(wrong)?, to)
-        }
+        Type::Bytes { bytes: len } => write_string(
+            BYTES,
+            &bytes(value).filter(|bytes| bytes.len() == *len).ok_or_else(wrong)?,
+            to,
+        ),
         Type::List { list } => write_items(list, items(None)?, hrp, to)?,
         Type::Array { array, len } => write_items(array, items(Some(*len))?, hrp, to)?,
         Type::Set { set } => {
@@ -204,6 +218,7 @@ fn write_items(of: &Type, items: &[Value], hrp: Hrp, to: &mut Vec<u8>) -> Result
     items.iter().enumerate().try_for_each(write)
 }
 
+/// Checks that no two `keys` of a set or a map have the same CBOR form.
 fn check_distinct<'a>(
     of: &Type,
     keys: impl Iterator<Item = &'a Value>,
@@ -220,7 +235,8 @@ fn check_distinct<'a>(
     Ok(())
 }
 
-/// `whole` is the name of the record or variant.
+/// Appends the CBOR form of each of `fields`, taken from the JSON object `value`. `whole` is the
+/// name of the record or variant, for errors.
 fn write_fields(
     whole: &str,
     fields: &[Named],
@@ -228,7 +244,8 @@ fn write_fields(
     hrp: Hrp,
     to: &mut Vec<u8>,
 ) -> Result<(), String> {
-    let given = value.as_object().ok_or_else(|| format!("expected {whole}{}", such_as(fields)))?;
+    let given =
+        value.as_object().ok_or_else(|| format!("expected {whole}{}", record_hint(fields)))?;
     if let Some(name) = given.keys().find(|name| fields.iter().all(|field| field.name != **name)) {
         return Err(format!("{whole} has no field {}", unless_secret(name)));
     }
@@ -242,7 +259,8 @@ fn write_fields(
     })
 }
 
-/// A variant is its name, or `{"Name": fields}`, as in serde.
+/// Appends the CBOR form of an enum's variant. In JSON, a variant is its name, or
+/// `{"Name": fields}`, as in serde.
 fn write_variant(cases: &[Case], value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), String> {
     let entry = value
         .as_object()
@@ -275,7 +293,7 @@ fn write_variant(cases: &[Case], value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> R
     written.map_err(|error| format!("{name}: {error}"))
 }
 
-/// Hex digits, or a list of numbers.
+/// Reads bytes that are given as a string of hex digits or as a list of numbers.
 fn bytes(value: &Value) -> Option<Vec<u8>> {
     match value {
         Value::String(digits) => hex::decode(smt_base::text::without_0x(digits)).ok(),
@@ -283,36 +301,42 @@ fn bytes(value: &Value) -> Option<Vec<u8>> {
     }
 }
 
+/// Appends the CBOR form of a value of a basic type, or returns `None` if `value` does not have
+/// that type.
 fn plain(of: Plain, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Option<()> {
     match of {
         Plain::Unit => value.as_null().map(|()| to.push(0xf6)),
         Plain::Bool => value.as_bool().map(|is| to.push(if is { 0xf5 } else { 0xf4 })),
-        Plain::String => value.as_str().map(|text| run(TEXT, text.as_bytes(), to)),
+        Plain::String => value.as_str().map(|text| write_string(TEXT, text.as_bytes(), to)),
         Plain::Char => value
             .as_str()
             .filter(|text| text.chars().count() == 1)
-            .map(|text| run(TEXT, text.as_bytes(), to)),
-        Plain::Bytes => bytes(value).map(|bytes| run(BYTES, &bytes, to)),
+            .map(|text| write_string(TEXT, text.as_bytes(), to)),
+        Plain::Bytes => bytes(value).map(|bytes| write_string(BYTES, &bytes, to)),
         Plain::Address => {
             let (_, address) =
                 Address::parse(value.as_str()?).ok().filter(|(found, _)| *found == hrp)?;
-            run(BYTES, &address.0, to);
+            write_string(BYTES, &address.0, to);
             Some(())
         }
         Plain::F32 | Plain::F64 => {
             let given = value.as_f64().or_else(|| float(value.as_str()?))?;
             to.push(0xfb);
             to.extend(given.to_be_bytes());
-            (of == Plain::F64 || single(given).is_finite() == given.is_finite()).then_some(())
+            (of == Plain::F64 || to_f32(given).is_finite() == given.is_finite()).then_some(())
         }
-        _ => whole(of, &value.as_str().map_or_else(|| value.to_string(), str::to_owned), to),
+        _ => {
+            write_integer(of, &value.as_str().map_or_else(|| value.to_string(), str::to_owned), to)
+        }
     }
 }
 
-fn whole(of: Plain, digits: &str, to: &mut Vec<u8>) -> Option<()> {
+/// Appends the integer `digits` as CBOR, or returns `None` if it is outside the range of `of`. An
+/// integer that CBOR's 64 bits cannot hold is written as 16 big-endian bytes.
+fn write_integer(of: Plain, digits: &str, to: &mut Vec<u8>) -> Option<()> {
     let (least, most) = of.integers()?;
     let (kind, number, wide) = match digits.parse::<i128>() {
-        // −1 − n is written as n.
+        // CBOR encodes the negative number −1 − n as n, which is its bitwise complement.
         Ok(number @ ..0) if number >= least => {
             (NEGATIVE, u64::try_from(!number), number.to_be_bytes())
         }
@@ -323,13 +347,13 @@ fn whole(of: Plain, digits: &str, to: &mut Vec<u8>) -> Option<()> {
     };
     match number {
         Ok(number) => integer(kind, number, to),
-        Err(_) => run(BYTES, &wide, to),
+        Err(_) => write_string(BYTES, &wide, to),
     }
     Some(())
 }
 
 #[expect(clippy::cast_possible_truncation, reason = "a program rounds in the same way")]
-fn single(number: f64) -> f32 {
+fn to_f32(number: f64) -> f32 {
     number as f32
 }
 
@@ -337,22 +361,24 @@ fn single(number: f64) -> f32 {
 const NOT_FINITE: [(&str, f64); 3] =
     [("Infinity", f64::INFINITY), ("-Infinity", f64::NEG_INFINITY), ("NaN", f64::NAN)];
 
-/// A float in digits or by its name. Digits that are too large for it are refused.
+/// Parses a float from digits, or from one of the names in `NOT_FINITE`. Digits that overflow to
+/// infinity are refused.
 fn float(text: &str) -> Option<f64> {
     let named = NOT_FINITE.iter().find(|(name, _)| *name == text).map(|(_, number)| *number);
     named.or_else(|| text.parse().ok().filter(|number: &f64| number.is_finite()))
 }
 
-/// Reads a value. What does not fit its type is shown as hex.
+/// Converts the CBOR `bytes` of a value of type `of` to JSON. Bytes that do not match the type are
+/// returned as `{"hex": …}`.
 pub fn read(of: &Type, bytes: &[u8], hrp: Hrp) -> Value {
     let mut rest = bytes;
     let value: Option<Cbor> = ciborium::from_reader(&mut rest).ok().filter(|_| rest.is_empty());
     value
-        .and_then(|value| show(of, &value, hrp))
+        .and_then(|value| to_json(of, &value, hrp))
         .unwrap_or_else(|| json!({ "hex": hex::encode(bytes) }))
 }
 
-/// Reads the arguments of a method, in their order.
+/// Converts the CBOR arguments of `method` to a JSON array.
 pub fn read_arguments(method: &Method, bytes: &[u8], hrp: Hrp) -> Value {
     read(
         &Type::Tuple { tuple: method.arguments.iter().map(|named| named.of.clone()).collect() },
@@ -361,28 +387,29 @@ pub fn read_arguments(method: &Method, bytes: &[u8], hrp: Hrp) -> Value {
     )
 }
 
-fn show(of: &Type, value: &Cbor, hrp: Hrp) -> Option<Value> {
+/// Converts a CBOR value to JSON, or returns `None` if it does not have the type `of`.
+fn to_json(of: &Type, value: &Cbor, hrp: Hrp) -> Option<Value> {
     match of {
-        Type::Plain(of) => show_plain(*of, value, hrp),
-        Type::Bytes { .. } => show_plain(Plain::Bytes, value, hrp),
+        Type::Plain(of) => plain_to_json(*of, value, hrp),
+        Type::Bytes { .. } => plain_to_json(Plain::Bytes, value, hrp),
         Type::Option { .. } if value.is_null() => Some(Value::Null),
-        Type::Option { option } => show(option, value, hrp),
+        Type::Option { option } => to_json(option, value, hrp),
         Type::List { list: of } | Type::Array { array: of, .. } | Type::Set { set: of } => {
-            value.as_array()?.iter().map(|item| show(of, item, hrp)).collect()
+            value.as_array()?.iter().map(|item| to_json(of, item, hrp)).collect()
         }
-        Type::Map { key, map } => show(&Type::List { list: pair(key, map).into() }, value, hrp),
+        Type::Map { key, map } => to_json(&Type::List { list: pair(key, map).into() }, value, hrp),
         Type::Tuple { tuple } => {
             let items = value.as_array().filter(|items| items.len() == tuple.len())?;
-            tuple.iter().zip(items).map(|(part, item)| show(part, item, hrp)).collect()
+            tuple.iter().zip(items).map(|(part, item)| to_json(part, item, hrp)).collect()
         }
         Type::Record { fields, .. } => {
-            Some(by_name(fields, show_fields(fields, value.as_array()?, hrp)?))
+            Some(by_name(fields, fields_to_json(fields, value.as_array()?, hrp)?))
         }
         Type::Choice { cases, .. } => {
             let (place, items) =
                 value.as_array().and_then(|items| items.split_first()).unwrap_or((value, &[]));
             let case = cases.get(usize::try_from(place.as_integer()?).ok()?)?;
-            let mut parts = show_fields(&case.fields, items, hrp)?;
+            let mut parts = fields_to_json(&case.fields, items, hrp)?;
             let fields = match parts.len() {
                 0 => return Some(case.name.as_str().into()),
                 _ if !case.is_tuple() => by_name(&case.fields, parts),
@@ -394,13 +421,14 @@ fn show(of: &Type, value: &Cbor, hrp: Hrp) -> Option<Value> {
     }
 }
 
-/// Bytes from before a field was added have fewer items.
-fn show_fields(fields: &[Named], items: &[Cbor], hrp: Hrp) -> Option<Vec<Value>> {
+/// Converts the fields of a record or variant to JSON. Missing fields at the end become null,
+/// because a value that was stored before a field was added has fewer items.
+fn fields_to_json(fields: &[Named], items: &[Cbor], hrp: Hrp) -> Option<Vec<Value>> {
     let missing = std::iter::repeat_n(Some(Value::Null), fields.len().checked_sub(items.len())?);
     fields
         .iter()
         .zip(items)
-        .map(|(field, item)| show(&field.of, item, hrp))
+        .map(|(field, item)| to_json(&field.of, item, hrp))
         .chain(missing)
         .collect()
 }
@@ -409,7 +437,7 @@ fn by_name(fields: &[Named], values: Vec<Value>) -> Value {
     fields.iter().map(|field| field.name.clone()).zip(values).collect::<Map<_, _>>().into()
 }
 
-fn show_plain(of: Plain, value: &Cbor, hrp: Hrp) -> Option<Value> {
+fn plain_to_json(of: Plain, value: &Cbor, hrp: Hrp) -> Option<Value> {
     Some(match (of, value) {
         (Plain::Unit, Cbor::Null) => Value::Null,
         (Plain::Bool, Cbor::Bool(is)) => (*is).into(),
@@ -424,8 +452,8 @@ fn show_plain(of: Plain, value: &Cbor, hrp: Hrp) -> Option<Value> {
                 .find(|(_, other)| other == number || other.is_nan() && number.is_nan())
             {
                 Some((name, _)) => (*name).into(),
-                // With the digits of an `f32`: 0.1, not 0.10000000149011612.
-                None if of == Plain::F32 => float(&single(*number).to_string())?.into(),
+                // Print only the digits of an `f32`: 0.1, not 0.10000000149011612.
+                None if of == Plain::F32 => float(&to_f32(*number).to_string())?.into(),
                 None => (*number).into(),
             }
         }
@@ -443,8 +471,8 @@ fn show_plain(of: Plain, value: &Cbor, hrp: Hrp) -> Option<Value> {
     })
 }
 
-/// An answer for people, in one line: a text without quotes, and `done` if the method has no
-/// answer.
+/// Formats an answer for people, on one line. A string is shown without quotes, and a method
+/// without a return value as `done`.
 pub fn text(of: &Type, answer: &Value) -> String {
     match answer {
         Value::Null if *of == Type::Plain(Plain::Unit) => "done".into(),

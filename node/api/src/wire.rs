@@ -67,7 +67,8 @@ impl Serialize for HexBytes {
     }
 }
 
-/// Visits a text without copying it, if the parser has it in one piece.
+/// A serde visitor that passes a string to a function, without copying it if the parser can borrow
+/// it.
 struct Text<F>(F);
 
 impl<T, F: FnOnce(&str) -> Result<T, String>> Visitor<'_> for Text<F> {
@@ -82,7 +83,7 @@ impl<T, F: FnOnce(&str) -> Result<T, String>> Visitor<'_> for Text<F> {
     }
 }
 
-/// The interface has one form for bytes, without a prefix.
+/// Refuses hex that begins with `0x`, because the interface allows only one form for bytes.
 fn refuse_0x(text: &str) -> Result<(), String> {
     if smt_base::text::without_0x(text).len() < text.len() {
         return Err(format!(
@@ -96,7 +97,7 @@ fn refuse_0x(text: &str) -> Result<(), String> {
 impl<'de> Deserialize<'de> for HexBytes {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_str(Text(|text: &str| {
-            // The library would skip a prefix.
+            // Refuse `0x` first, because `const_hex` would silently skip it.
             refuse_0x(text)?;
             let decoded = const_hex::decode(text).map(HexBytes);
             decoded.map_err(|error| {
@@ -157,7 +158,8 @@ macro_rules! text {
         #[serde(transparent)]
         pub struct $name(pub String);
 
-        /// In one line, whatever an endpoint has sent.
+        /// Prints the text on one line, because an untrusted endpoint may have put any characters
+        /// into it.
         impl fmt::Display for $name {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 f.write_str(&smt_base::output::one_line(&self.0))
@@ -181,8 +183,9 @@ macro_rules! text {
 }
 
 text! {
-    /// An account address in bech32m. It is checked later with the network's prefix, so that a
-    /// mistyped address and an address of another network result in different errors.
+    /// An account address in bech32m. The node validates it only after decoding the request, when
+    /// the network's prefix is known. So a mistyped address and an address of another network
+    /// result in different errors.
     AddressText, "address (bech32m)", crate::example::address()
 }
 text! {

@@ -1,12 +1,13 @@
-//! The accounts of a shard at any archived epoch: they are replayed from the genesis or from a
-//! checkpoint, and verified against the header.
+//! Reconstructs the accounts of a shard at any archived epoch. They are replayed from the genesis
+//! or from a *checkpoint*, a file with all accounts at one epoch, and verified against the epoch's
+//! header.
 //!
-//! A checkpoint file is the mark `smt accounts 1` with a line feed, one [`Frame`] with all accounts
-//! in ascending order, and a checksum.
+//! A checkpoint file consists of the mark `smt accounts 1` with a line feed, one [`Frame`] with all
+//! accounts in ascending order, and a checksum.
 
 use crate::body::Decided;
 use crate::error::{ArchiveError, Flaw};
-use crate::folder::{Folder, GoesOn};
+use crate::folder::{Folder, ShouldContinue};
 use crate::frame::Frame;
 use crate::head::Cut;
 use crate::listing::checkpoint_name;
@@ -28,7 +29,7 @@ const CHECKPOINT_BYTES_MAX: usize = u32::MAX as usize;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Reason {
-    /// No change: the balance with which an export begins.
+    /// The opening balance with which an export begins. It is not a change.
     Opening,
     /// The account has paid.
     Paid,
@@ -36,7 +37,8 @@ pub enum Reason {
     Received,
     /// The account has paid the fee of a payment.
     Fee,
-    /// The registry has passed on the price of the gas that a cut's operations have used.
+    /// The shard's registry object, which holds prepaid gas, has paid for the gas that a cut's
+    /// operations used.
     Gas,
     /// The fee account has collected the fees and the gas of a cut.
     Collected,
@@ -51,11 +53,12 @@ pub struct Posting {
     pub amount: i128,
     /// Why it has changed.
     pub reason: Reason,
-    /// The payment, or the credit with the cut's fees.
+    /// The id of the payment, or of the credit that carries the cut's fees.
     pub id: PaymentId,
 }
 
-/// All changes that a cut has made to the balances of its shard, where a payment costs `fee`.
+/// Returns all changes that a cut has made to the balances of its shard. `fee` is the fee for one
+/// payment.
 #[must_use]
 pub fn postings(decided: &Decided, fee: Amount) -> Vec<Posting> {
     let (shard, mut postings) = (decided.cut.header.shard, Vec::new());
@@ -80,8 +83,9 @@ pub fn postings(decided: &Decided, fee: Amount) -> Vec<Posting> {
         charged = charged.saturating_add(if shard.contains(&payer) { fee.into() } else { 0 });
     }
     for collected in fees {
-        // What the payments do not explain is the price of gas, which the registry has held since
-        // the gas was bought.
+        // The fee account collects both the payments' fees and the price of the gas used. So
+        // whatever exceeds the fees is gas. Debit it from the registry, which has held that money
+        // since the gas was bought.
         post(
             registry_of(shard),
             charged.saturating_sub(collected.amount.0.into()),
@@ -101,7 +105,7 @@ pub struct Balances {
 }
 
 impl Balances {
-    /// The accounts that a ledger had at `cut`.
+    /// Creates the balances from a ledger's accounts at `cut`, and verifies them.
     ///
     /// # Errors
     /// [`Flaw::Accounts`] unless the cut commits to exactly these.
@@ -118,22 +122,26 @@ impl Balances {
     ///
     /// # Errors
     /// [`ArchiveError`], which is `Missing` if the archive has a gap since that checkpoint.
-    pub fn at(folder: &Folder, epoch: u64, goes_on: GoesOn<'_>) -> Result<Balances, ArchiveError> {
+    pub fn at(
+        folder: &Folder,
+        epoch: u64,
+        should_continue: ShouldContinue<'_>,
+    ) -> Result<Balances, ArchiveError> {
         let base = folder.listing().checkpoints.range(..=epoch).next_back().copied().unwrap_or(0);
         let span = Span { first: base.saturating_add(1), last: epoch };
         folder.require(span)?;
         let (mut balances, invalid) = (Balances::load(folder, base)?, folder.invalid());
         for decided in folder.read(span) {
             balances.apply(&decided?, folder.trust().fee).map_err(&invalid)?;
-            if !goes_on(balances.cut.epoch()) {
+            if !should_continue(balances.cut.epoch()) {
                 return Err(ArchiveError::Interrupted);
             }
         }
         balances.trie().map(|_| balances).map_err(invalid)
     }
 
-    /// Reads and verifies the checkpoint of an epoch. That of epoch 0 is in the genesis, unless the
-    /// network continues another one.
+    /// Reads and verifies the checkpoint of an epoch. The accounts of epoch 0 come from the
+    /// genesis, unless the network was restarted from a predecessor.
     ///
     /// # Errors
     /// [`ArchiveError`].
@@ -185,7 +193,7 @@ impl Balances {
         folder.add_checkpoint(0, &Frame::pack(&ascending).to_file(MARK))
     }
 
-    /// The cut that they belong to.
+    /// Returns the cut after which the accounts have these balances.
     #[must_use]
     pub fn cut(&self) -> &Cut {
         &self.cut
@@ -197,11 +205,11 @@ impl Balances {
         &self.accounts
     }
 
-    /// Moves the accounts to the next cut. Only [`Balances::trie`] tells whether the result is what
-    /// the shard has certified.
+    /// Applies the next cut to the accounts. The result is not verified against the certified
+    /// header until [`Balances::trie`] is called.
     pub(crate) fn apply(&mut self, decided: &Decided, fee: Amount) -> Result<(), Flaw> {
-        // An account may spend what it receives in the same cut, so only the sum of its postings
-        // has to fit.
+        // An account may spend what it receives in the same cut, so only the balance after all its
+        // postings has to be in range.
         let mut sums: BTreeMap<Address, i128> = BTreeMap::new();
         for Posting { account, amount, .. } in postings(decided, fee) {
             sums.entry(account)

@@ -1,4 +1,8 @@
 //! Verifies the body of a cut against its header.
+//!
+//! A cut's *body* lists what it decided: payments, credits, voided sequence numbers and log
+//! entries. In a segment file, each body is one compressed *frame*, and the *head* carries the
+//! certified headers.
 
 use crate::error::Flaw;
 use crate::frame::Frame;
@@ -12,11 +16,12 @@ use smt_types::log::Entry;
 use smt_types::operation::MAX_ANSWER_BYTES;
 use smt_types::payment::MAX_PAYMENT_BYTES;
 
-/// The most bytes of the entries of one cut with their outcomes. The protocol's rule *uncut* stops
-/// the log at half of this.
+/// The most bytes that one cut's log entries and their outcomes may take. An honest shard stays
+/// below this, because the protocol pauses the log once the entries that no cut covers yet reach
+/// half of it (the rule named *uncut*).
 const LOG_BYTES_MAX: usize = 256 << 20;
 
-/// Payers' signatures that are verified together.
+/// The number of payers' signatures that are verified in one batch.
 const SIGNATURES_AT_ONCE: usize = 1024;
 
 /// A cut with its verified body.
@@ -30,7 +35,7 @@ pub struct Decided {
     pub transactions: Transactions,
 }
 
-/// What a verified head says about the body of one epoch.
+/// The commitments from a verified head that the body of one epoch must match.
 #[derive(Clone, Copy, Debug)]
 pub struct Expected<'a> {
     summary: &'a Summary,
@@ -39,15 +44,15 @@ pub struct Expected<'a> {
 }
 
 impl<'a> Expected<'a> {
-    /// What `head` says about `epoch`. Returns `None` if the epoch is outside its span.
+    /// Returns the commitments for `epoch`, or `None` if the epoch is outside the span of `head`.
     #[must_use]
     pub fn of(head: &'a Head, epoch: u64) -> Option<Expected<'a>> {
         let summary = head.summary(epoch).filter(|_| epoch <= head.span.last)?;
         Some(Expected { summary, log: head.cut(epoch.checked_sub(1)?)?.parts.log })
     }
 
-    /// The same for each epoch of the span that has a frame, in order. An epoch in which nothing
-    /// has happened has none.
+    /// Returns the commitments for each epoch of the span that has a frame, in order. An epoch in
+    /// which nothing happened has no frame.
     pub fn all(head: &'a Head) -> impl Iterator<Item = Expected<'a>> {
         head.span
             .epochs()
@@ -61,8 +66,8 @@ impl<'a> Expected<'a> {
         self.summary.cut.epoch()
     }
 
-    /// The most bytes that the body can have before compression, or 0 if it is empty. This bounds
-    /// what a liar can make a reader allocate.
+    /// Returns the most bytes that the body can have before compression, or 0 if it is empty. This
+    /// limits the memory that a forged file can make a reader allocate.
     #[must_use]
     pub fn bytes_max(&self) -> usize {
         let records = usize::try_from(self.summary.transactions.count).unwrap_or(usize::MAX);
@@ -71,8 +76,8 @@ impl<'a> Expected<'a> {
             usize::try_from(entries).unwrap_or(usize::MAX).saturating_mul(MAX_MESSAGE_BYTES);
         let outcome_bytes =
             if entries > 0 { records.saturating_mul(2 * MAX_ANSWER_BYTES) } else { 0 };
-        // A credit is shorter than the longest payment. The extra bytes are for the lengths of the
-        // lists.
+        // Allow the size of the longest payment for every record, because a credit is shorter than
+        // that. The 16 extra bytes are for the length prefixes of the body's lists.
         records
             .saturating_mul(MAX_PAYMENT_BYTES + 16)
             .saturating_add(entry_bytes.saturating_add(outcome_bytes).min(LOG_BYTES_MAX))
@@ -125,7 +130,8 @@ impl Decided {
     }
 }
 
-/// The transaction trie commits to a set, so the order has to be checked separately.
+/// Returns whether the body's lists are in canonical order. This needs its own check, because the
+/// transaction trie commits only to a set.
 fn is_ordered(body: &Body) -> bool {
     let slots: Vec<_> = body.payments.iter().map(|signed| signed.payment.slot()).collect();
     ascends(&slots, |slot| *slot)
@@ -135,8 +141,9 @@ fn is_ordered(body: &Body) -> bool {
             .is_sorted_by(|one, next| smt_consensus::ports::history_order(one, next).is_le())
 }
 
-/// The end of the log after `entries`. Returns `None` unless they continue it from `end`, each with
-/// its own items and outcomes.
+/// Returns the end of the log after appending `entries` at `end`. Returns `None` if an entry does
+/// not link to the previous one, if its items do not match its header, or if its outcomes are out
+/// of order or belong to none of its items.
 fn log_after(end: LogPoint, entries: &[RanEntry]) -> Option<LogPoint> {
     entries.iter().try_fold(end, |end, entry| {
         let RanEntry { header, items, outcomes } = entry;

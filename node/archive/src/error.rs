@@ -13,10 +13,10 @@ pub enum Flaw {
     /// The bytes are not in the format.
     #[error("{0}")]
     Malformed(&'static str),
-    /// The mark names a format that this release does not know.
+    /// The file's first line names a format version that this release does not know.
     #[error("it has format version {0}, but this release reads version 1: install a newer release")]
     Newer(u32),
-    /// It holds other epochs than its name says, or than were requested.
+    /// The segment holds different epochs than its file name states or than were requested.
     #[error("it holds {0}")]
     OtherSpan(Span),
     /// A hand-over does not follow from the genesis.
@@ -25,14 +25,15 @@ pub enum Flaw {
     /// The last header is not certified.
     #[error("the last header is not certified: {0}")]
     Certificate(HeaderError),
-    /// The signers had lost their seats before.
+    /// The header is signed by a committee that was not in office in its epoch.
     #[error("the header of epoch {0} is signed by a committee that did not serve then")]
     OtherCommittee(u64),
-    /// Only a closed committee vouches for it, whose keys may have leaked.
+    /// Only a committee that has since been replaced vouches for the segment, and that committee's
+    /// keys may have leaked.
     #[error("its committee has closed, and no header here continues its epoch {0}")]
     Unanchored(u64),
-    /// The header of this epoch does not continue the one before it, or does not commit to what
-    /// comes with it.
+    /// The header of this epoch does not link to its predecessor, or does not commit to the data
+    /// that accompanies it.
     #[error("the header of epoch {0} does not fit the chain of headers")]
     Chain(u64),
     /// The header of this epoch is certified, but is not the one that the node has.
@@ -44,7 +45,7 @@ pub enum Flaw {
     /// The body of this epoch is not the one that its header commits to.
     #[error("the payments or operations of epoch {0} are not those that the shard has certified")]
     Body(u64),
-    /// A payment of this epoch has a false signature.
+    /// A payment of this epoch has an invalid signature.
     #[error("a payment of epoch {0} is not signed by its payer")]
     Payer(u64),
     /// The accounts at this epoch are not those that its header commits to.
@@ -55,8 +56,8 @@ pub enum Flaw {
     Statement(&'static str),
 }
 
-/// Readers return a flaw inside an I/O error. [`ArchiveError::file`] and [`ArchiveError::fetch`]
-/// tell the two apart again.
+/// Wraps a flaw in an I/O error, so that readers can return both. [`ArchiveError::file`] and
+/// [`ArchiveError::fetch`] unwrap it again.
 impl From<Flaw> for io::Error {
     fn from(flaw: Flaw) -> io::Error {
         io::Error::new(io::ErrorKind::InvalidData, flaw)
@@ -75,7 +76,7 @@ pub enum ArchiveError {
         /// The cause.
         source: io::Error,
     },
-    /// A web server or a peer does not deliver.
+    /// A download from a web server or a peer has failed.
     #[error("cannot fetch {origin}")]
     Fetch {
         /// The URL or the peer.
@@ -91,7 +92,7 @@ pub enum ArchiveError {
         /// What is wrong with it.
         flaw: Flaw,
     },
-    /// No file has these epochs.
+    /// No file contains these epochs.
     #[error("the archive lacks {0}")]
     Missing(Span),
     /// The caller no longer wants the result.
@@ -100,7 +101,8 @@ pub enum ArchiveError {
 }
 
 impl ArchiveError {
-    /// Names `path` in an error of the file system, or in a [`Flaw`] of the file's content.
+    /// Returns a function that converts a file system error, or a wrapped [`Flaw`], into an error
+    /// that names `path`.
     pub fn file(path: &Path) -> impl Fn(io::Error) -> ArchiveError {
         |error| match error.downcast() {
             Ok(flaw) => ArchiveError::invalid(path.display())(flaw),
@@ -108,7 +110,8 @@ impl ArchiveError {
         }
     }
 
-    /// Names a URL or a peer in an error of its connection, or in a [`Flaw`] of what it has sent.
+    /// Returns a function that converts a connection error, or a wrapped [`Flaw`], into an error
+    /// that names the URL or peer `origin`.
     pub fn fetch(origin: &str) -> impl Fn(io::Error) -> ArchiveError {
         move |error| match error.downcast() {
             Ok(flaw) => ArchiveError::invalid(origin)(flaw),
@@ -116,12 +119,12 @@ impl ArchiveError {
         }
     }
 
-    /// Names the origin of invalid data.
+    /// Returns a function that converts a flaw into an error that names the data's `origin`.
     pub fn invalid(origin: impl ToString) -> impl Fn(Flaw) -> ArchiveError {
         move |flaw| ArchiveError::Invalid { origin: origin.to_string(), flaw }
     }
 
-    /// No file has this epoch.
+    /// Returns the error for a single epoch that no file contains.
     #[must_use]
     pub fn missing(epoch: u64) -> ArchiveError {
         ArchiveError::Missing(Span { first: epoch, last: epoch })

@@ -1,15 +1,19 @@
-//! The folder with the files of one shard.
+//! The folder with the archive files of one shard.
 //!
-//! An archive is a directory with `genesis.bin` and one such folder for each shard. A file gets its
-//! name only when it is complete, verified and synced. So a node, the commands and a web server can
-//! use a folder at the same time, without a lock.
+//! An archive is a directory with `genesis.bin` and one folder for each shard. A *segment* is a
+//! file with consecutive epochs: a *head* with their certified headers, followed by one compressed
+//! *frame* for each body. A segment covers a whole *window* of 256 epochs, or is a *piece* of one.
+//! A *checkpoint* is a file with all accounts at one epoch.
+//!
+//! A file gets its final name only when it is complete, verified and synced. So a node, the
+//! commands and a web server can use a folder at the same time, without a lock.
 
 use crate::body::{Decided, Expected};
 use crate::error::{ArchiveError, Flaw};
 use crate::frame::Frame;
 use crate::head::{Cut, Head};
 use crate::listing::{self, INDEX, Listing, START, checkpoint_name, segment_name};
-use crate::segment::{self, Segment, Summing};
+use crate::segment::{self, ChecksumWriter, Segment};
 use crate::span::Span;
 use crate::trust::Trust;
 use smt_base::durable::{self, TEMPORARY};
@@ -27,15 +31,16 @@ use tempfile::NamedTempFile;
 /// The name of the genesis file in an archive.
 pub const GENESIS: &str = "genesis.bin";
 
-/// The segments that stay open. Each takes a file descriptor, and some 200 KB for its head.
+/// The most segments that are kept open. Each takes a file descriptor, and about 200 KB for its
+/// head.
 const OPEN_MAX: usize = 8;
 
-/// A temporary file that has not changed for so long was left by a process that has crashed.
+/// The age at which an unchanged temporary file is assumed to be left over from a crashed process.
 const ABANDONED: Duration = Duration::from_secs(600);
 
-/// Tells long work whether its result is still wanted. It gets the epoch that the work has reached,
-/// so it can also report progress.
-pub type GoesOn<'a> = &'a dyn Fn(u64) -> bool;
+/// A callback that long-running work calls with the epoch that it has reached. The callback may
+/// report progress, and returns `false` to cancel the work.
+pub type ShouldContinue<'a> = &'a dyn Fn(u64) -> bool;
 
 /// The files of one shard.
 pub struct Folder {
@@ -48,8 +53,8 @@ pub struct Folder {
 }
 
 impl Folder {
-    /// The folder of the shard of `trust` in the archive at `root`. Nothing is created until a file
-    /// is added.
+    /// Opens the folder for the shard of `trust` in the archive at `root`. Nothing is created until
+    /// a file is added.
     ///
     /// # Errors
     /// [`ArchiveError::File`] if it cannot be listed, or if the archive belongs to another genesis.
@@ -80,7 +85,7 @@ impl Folder {
         &self.genesis
     }
 
-    /// What its files are verified with.
+    /// Returns the root of trust against which the files are verified.
     #[must_use]
     pub fn trust(&self) -> &Trust {
         &self.trust
@@ -92,19 +97,21 @@ impl Folder {
         self.dir.join(name)
     }
 
-    /// Names the whole folder in an error, for a flaw that belongs to no single file.
+    /// Returns a function that attributes a flaw to the whole folder, for flaws that belong to no
+    /// single file.
     pub fn invalid(&self) -> impl Fn(Flaw) -> ArchiveError {
         ArchiveError::invalid(self.dir.display())
     }
 
-    /// Its files as of the last scan, with the changes that this process has made since.
+    /// Returns the list of files as of the last scan, including the changes that this process has
+    /// made since.
     #[must_use]
     pub fn listing(&self) -> Arc<Listing> {
         lock(&self.listing).clone()
     }
 
-    /// Lists the files again, because other processes may have changed them. Returns whether they
-    /// have.
+    /// Lists the files again, because other processes may have changed them. Returns whether the
+    /// listing has changed.
     ///
     /// # Errors
     /// [`ArchiveError::File`].
@@ -144,7 +151,8 @@ impl Folder {
         let open =
             || self.segment(self.listing().segment_of(epoch).ok_or(ArchiveError::missing(epoch))?);
         match open() {
-            // Another process may have merged the piece into a whole segment.
+            // The file is gone. Another process may have merged this piece into the segment of its
+            // whole window, so list the files again and retry.
             Err(ArchiveError::File { source, .. }) if source.kind() == ErrorKind::NotFound => {
                 self.rescan().and_then(|_| open())
             }
@@ -152,7 +160,8 @@ impl Folder {
         }
     }
 
-    /// The cut of `epoch`, from its own segment or from the one that begins after it.
+    /// Returns the cut of `epoch`, read from the segment that contains it or from the segment that
+    /// begins right after it.
     ///
     /// # Errors
     /// As for [`Folder::segment_of`].
@@ -160,13 +169,14 @@ impl Folder {
         self.head_around(epoch)?.cut(epoch).cloned().ok_or(ArchiveError::missing(epoch))
     }
 
-    /// A head that has the cut of `epoch`.
+    /// Returns a head that contains the cut of `epoch`. A head also carries the cut just before its
+    /// first epoch, so the next segment's head is used if no segment contains `epoch`.
     pub(crate) fn head_around(&self, epoch: u64) -> Result<Head, ArchiveError> {
         let has_own = self.listing().segment_of(epoch).is_some();
         Ok(self.segment_of(if has_own { epoch } else { epoch.saturating_add(1) })?.head().clone())
     }
 
-    /// Fails unless segments have all epochs of `span`.
+    /// Checks that the segments cover all epochs of `span`.
     ///
     /// # Errors
     /// [`ArchiveError::Missing`] with the first gap.
@@ -208,8 +218,7 @@ impl Folder {
                     last: opening.epoch(),
                 }));
             }
-            // Times ascend with the epochs, so a binary search finds the last one that is early
-            // enough.
+            // Cut times ascend, so a binary search finds the last epoch before `time_us`.
             let (mut low, mut high) = (opening.epoch(), run.last.saturating_add(1));
             while high.saturating_sub(low) > 1 {
                 let middle = low.midpoint(high);
@@ -223,11 +232,11 @@ impl Folder {
         Ok(found)
     }
 
-    /// Verifies that the epochs of `head` continue the segments before them, and are continued by
-    /// those after them.
+    /// Verifies that `head` agrees with the segments before and after it on the cuts that they
+    /// share.
     ///
     /// # Errors
-    /// [`Flaw::Chain`]. A neighbour that cannot be read is no reason to refuse this head.
+    /// [`Flaw::Chain`] if they disagree. A neighbour that cannot be read is ignored.
     pub fn check_neighbours(&self, head: &Head) -> Result<(), Flaw> {
         let (opening, Span { last, .. }) = (head.before.epoch(), head.span);
         for (neighbour, shared) in [(opening, opening), (last.saturating_add(1), last)] {
@@ -241,28 +250,28 @@ impl Folder {
         Ok(())
     }
 
-    /// Writes the segment of a head. `frame_of` delivers each frame, and `origin` names its source
-    /// in errors.
+    /// Verifies and writes the segment for `head`, and deletes the pieces that it replaces.
+    /// `frame_of` supplies each frame, and `origin` names the source in errors.
     ///
-    /// Everything is verified before it is written. `check` verifies the payers' signatures, unless
-    /// the source has done that already.
+    /// Everything is verified before it is written. `check` should verify the payers' signatures,
+    /// unless the source has already done so.
     ///
     /// # Errors
-    /// [`ArchiveError`]. The folder is unchanged then.
+    /// [`ArchiveError`], in which case the folder is unchanged.
     pub fn add(
         &self,
         head: &Head,
         origin: &str,
-        goes_on: GoesOn<'_>,
+        should_continue: ShouldContinue<'_>,
         mut frame_of: impl FnMut(&Expected<'_>) -> Result<Frame, ArchiveError>,
         check: fn(&Decided, &Trust) -> Result<(), Flaw>,
     ) -> Result<(), ArchiveError> {
         let (invalid, unwritable) = (ArchiveError::invalid(origin), ArchiveError::file(&self.dir));
         head.verify(&self.trust).and_then(|()| self.check_neighbours(head)).map_err(&invalid)?;
-        let mut output = Summing::new(self.temporary().map_err(&unwritable)?);
+        let mut output = ChecksumWriter::new(self.temporary().map_err(&unwritable)?);
         output.write(&segment::beginning(head)).map_err(&unwritable)?;
         for expected in Expected::all(head) {
-            if !goes_on(expected.epoch()) {
+            if !should_continue(expected.epoch()) {
                 return Err(ArchiveError::Interrupted);
             }
             let frame = frame_of(&expected)?;
@@ -283,16 +292,16 @@ impl Folder {
         })
     }
 
-    /// Copies a segment from a web server or a peer, which `origin` names. `accept` may refuse it
-    /// by its head. Returns its span.
+    /// Copies a segment from the web server or peer named `origin`, and returns its span. `accept`
+    /// sees the head first and may refuse the segment.
     ///
     /// # Errors
-    /// [`ArchiveError`]. The folder is unchanged then.
+    /// [`ArchiveError`], in which case the folder is unchanged.
     pub fn copy(
         &self,
         source: &mut dyn Read,
         origin: &str,
-        goes_on: GoesOn<'_>,
+        should_continue: ShouldContinue<'_>,
         accept: impl FnOnce(&Head) -> Result<(), Flaw>,
     ) -> Result<Span, ArchiveError> {
         let failed = ArchiveError::fetch(origin);
@@ -300,7 +309,8 @@ impl Folder {
         accept(&head).map_err(ArchiveError::invalid(origin))?;
         let frame_of =
             |expected: &Expected<'_>| Frame::read(source, expected.bytes_max()).map_err(&failed);
-        self.add(&head, origin, goes_on, frame_of, Decided::check_payers).map(|()| head.span)
+        self.add(&head, origin, should_continue, frame_of, Decided::check_payers)
+            .map(|()| head.span)
     }
 
     /// Adds the bytes of a verified checkpoint.
@@ -324,11 +334,12 @@ impl Folder {
         self.rescan().and_then(|_| self.publish())
     }
 
-    /// Makes `start` the first epoch to keep, and deletes all files that end before it. The
-    /// checkpoint of the epoch before it stays. Returns the number of deleted files.
+    /// Prunes the archive so that `start` is the first epoch to keep, and returns the number of
+    /// deleted files. All files that end before `start` are deleted, except for the checkpoint of
+    /// epoch `start - 1`.
     ///
-    /// The start is written first, so no node fetches what is being deleted, and the same call
-    /// finishes the work after an interruption.
+    /// The new start is written first, so that no node fetches the files that are being deleted.
+    /// After an interruption, the same call finishes the work.
     ///
     /// # Errors
     /// [`ArchiveError::File`].
@@ -377,7 +388,7 @@ impl Folder {
             .try_for_each(|path| remove(&path).map_err(ArchiveError::file(&path)))
     }
 
-    /// Changes files together with their listing, and publishes that.
+    /// Runs `change` on the files and the listing under the lock, and then rewrites `index.json`.
     fn change(
         &self,
         change: impl FnOnce(&mut Listing) -> io::Result<()>,
@@ -399,8 +410,8 @@ impl Folder {
         self.name(file, path)
     }
 
-    /// Creates a file that is deleted unless it gets a name. The first one also creates the
-    /// archive.
+    /// Creates a temporary file, which is deleted on drop unless it is persisted. The first call
+    /// also creates the archive's directories and genesis file.
     fn temporary(&self) -> io::Result<NamedTempFile> {
         // A web server runs as another user, so the files are readable by all, unless the network
         // is closed.
@@ -421,8 +432,8 @@ impl Folder {
         create()
     }
 
-    /// Gives a complete file its name, durably, because the node may delete its own copy of the
-    /// data next.
+    /// Renames a complete temporary file to `path`. The file and its directory are synced, because
+    /// the node may delete its own copy of the data next.
     fn name(&self, file: NamedTempFile, path: &Path) -> io::Result<()> {
         let parent = path.parent().unwrap_or(&self.dir);
         if !parent.is_dir() {

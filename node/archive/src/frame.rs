@@ -9,13 +9,13 @@ use flate2::Compression;
 use flate2::bufread::{DeflateDecoder, DeflateEncoder};
 use std::io::{self, Read};
 
-/// The bytes of the length in front of a frame.
+/// The size of a frame's length prefix, in bytes.
 pub(crate) const LENGTH_BYTES: usize = 4;
 
 /// The flaw of a file that ends too early.
 pub(crate) const CUT_OFF: Flaw = Flaw::Malformed("it is cut off");
 
-/// One frame, including its length.
+/// One frame, including its length prefix.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Frame(Vec<u8>);
 
@@ -40,7 +40,7 @@ impl Frame {
         let mut frame = Vec::new();
         source.take(LENGTH_BYTES as u64).read_to_end(&mut frame)?;
         let length = u64::from(u32::from_le_bytes(*frame.first_chunk().ok_or(CUT_OFF)?));
-        // DEFLATE makes random bytes slightly longer.
+        // Allow more than `bytes_max`, because DEFLATE makes incompressible data slightly longer.
         if length > (bytes_max as u64).saturating_mul(2) {
             return Err(Flaw::Malformed("a frame is too long").into());
         }
@@ -48,7 +48,7 @@ impl Frame {
         if is_whole { Ok(Frame(frame)) } else { Err(CUT_OFF.into()) }
     }
 
-    /// Decodes its value. It inflates at most `bytes_max` bytes.
+    /// Decompresses and decodes the frame's value, inflating at most `bytes_max` bytes.
     ///
     /// # Errors
     /// [`Flaw::Malformed`] unless the frame holds exactly one value.
@@ -64,7 +64,8 @@ impl Frame {
             .ok_or(Flaw::Malformed("a frame cannot be decoded"))
     }
 
-    /// A file with this frame alone: `mark`, the frame, and BLAKE3 of both.
+    /// Returns the contents of a single-frame file: the format's `mark`, the frame, and a BLAKE3
+    /// checksum of both.
     #[must_use]
     pub fn to_file(&self, mark: &[u8]) -> Vec<u8> {
         let mut file = [mark, &self.0].concat();
@@ -72,7 +73,8 @@ impl Frame {
         file
     }
 
-    /// Reads the value of such a file, which has at most `bytes_max` bytes.
+    /// Reads a single-frame file as written by `to_file`, verifies its checksum, and decodes its
+    /// value of at most `bytes_max` bytes.
     ///
     /// # Errors
     /// As for [`Frame::read`].
@@ -89,7 +91,8 @@ impl Frame {
         Ok(frame.unpack(bytes_max)?)
     }
 
-    /// Reads the `mark` with which a file begins, and the frame after it.
+    /// Checks that the file begins with `mark`, which names its format and version, and reads the
+    /// frame that follows.
     pub(crate) fn read_first(
         source: &mut dyn Read,
         mark: &[u8],

@@ -1,7 +1,10 @@
 //! The head of a segment: the headers of its epochs, and the signatures that certify them.
 //!
-//! A reader verifies the head first. It can then verify each body by itself, in any order, and
-//! never has to keep unverified data.
+//! A *segment* is an archive file with consecutive epochs of one *window* of 256. The *history* is
+//! the shard's append-only Merkle log, to which each cut adds the root of its transactions.
+//!
+//! A reader verifies the head first. It can then verify each epoch's body by itself, in any order,
+//! and never has to keep unverified data.
 
 use crate::error::Flaw;
 use crate::span::{Span, WINDOW_EPOCHS};
@@ -16,8 +19,8 @@ use smt_types::header::HeaderSignature;
 use smt_types::seat::MAX_HAND_OVERS;
 use smt_types::{Bounded, Epoch, HandOver, SnapshotHeader};
 
-/// The most summaries in a head: those of a window, and as many again on the way to a certified
-/// header.
+/// The most summaries in a head. A head covers up to one window, and may need up to another window
+/// of later epochs to reach a certified header.
 const SUMMARIES_MAX: usize = 512;
 const _: () = assert!(SUMMARIES_MAX as u64 == 2 * WINDOW_EPOCHS);
 
@@ -29,7 +32,7 @@ pub const HEAD_BYTES_MAX: usize = 4 << 20;
 pub struct Cut {
     /// The snapshot header.
     pub header: SnapshotHeader,
-    /// What the header's state is the hash of.
+    /// The components of the state, whose digest is in the header.
     pub parts: StateParts,
 }
 
@@ -46,7 +49,7 @@ impl Cut {
         self.header.dense.time_us
     }
 
-    /// Whether the header commits to the parts, and they commit to `history`.
+    /// Returns whether the header commits to the state's parts, and the parts commit to `history`.
     fn commits_to(&self, history: &History) -> bool {
         self.header.state == self.parts.digest()
             && self.epoch() == history.size()
@@ -59,7 +62,7 @@ impl Cut {
 pub struct Summary {
     /// The cut.
     pub cut: Cut,
-    /// What the cut has appended to the history.
+    /// The root of the cut's transactions, which the cut has appended to the history.
     pub transactions: TransactionsRoot,
 }
 
@@ -71,29 +74,29 @@ impl Summary {
     }
 }
 
-/// The headers of a span of epochs, with the proof that the shard has certified them. It proves
-/// nothing before [`Head::verify`].
+/// The headers of a span of epochs, with the proof that the shard has certified them. Nothing in it
+/// may be trusted until [`Head::verify`] has succeeded.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Head {
     /// The epochs whose bodies follow.
     pub span: Span,
     /// The cut before the span.
     pub before: Cut,
-    /// The history at that cut.
+    /// The history as of the cut before the span.
     pub history: History,
-    /// The cuts of the span. A quorum need not have signed every header, so later cuts follow until
-    /// one is certified.
+    /// The cuts of the span. Not every header is signed by a quorum, so the list continues past the
+    /// span until it reaches a certified one.
     pub summaries: Bounded<Summary, SUMMARIES_MAX>,
-    /// A quorum's signatures of the last header. Each header names its predecessor, so they certify
-    /// all of them.
+    /// A quorum's signatures of the last header. Each header commits to its predecessor, so these
+    /// signatures certify all the headers.
     pub signatures: Bounded<HeaderSignature, MAX_REPLICAS>,
     /// The hand-overs from the genesis to the committee that has signed.
     pub hand_overs: Bounded<HandOver, MAX_HAND_OVERS>,
 }
 
 impl Head {
-    /// Reads the head of a span that this store has executed. Returns `None` if a row is missing,
-    /// or if no header from the last one on is certified yet.
+    /// Builds the head for a span that this replica has executed, from its store. Returns `None` if
+    /// a row is missing, or if neither the span's last header nor a later one is certified yet.
     #[must_use]
     pub fn stored(span: Span, reader: &dyn Reader, trust: &Trust) -> Option<Head> {
         let cut = |epoch: Epoch| {
@@ -172,7 +175,7 @@ impl Head {
         }
     }
 
-    /// The cut whose header has the signatures.
+    /// Returns the last cut in the head, whose header `signatures` certify.
     #[must_use]
     pub fn certified(&self) -> &Cut {
         self.summaries.last().map_or(&self.before, |summary| &summary.cut)
@@ -188,7 +191,8 @@ impl Head {
         Some(history)
     }
 
-    /// The head of those of its epochs that are in `span`. Returns `None` if there are none.
+    /// Returns this head narrowed to the epochs that are also in `span`, or `None` if there are
+    /// none.
     #[must_use]
     pub fn slice(&self, span: Span) -> Option<Head> {
         let span = Some(span.within(self.span)).filter(|span| span.fits_window())?;
@@ -209,7 +213,7 @@ impl Head {
         })
     }
 
-    /// The head of its own span and of the one that follows it.
+    /// Merges this head with `next`, whose span must directly follow, into one head for both spans.
     #[must_use]
     pub fn join(self, next: Head) -> Head {
         let mut summaries = self.summaries.into_inner();

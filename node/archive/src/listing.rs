@@ -1,4 +1,5 @@
-//! The names of the files in a shard's folder, and the list of those that exist.
+//! The names of the files in a shard's folder, and the list of the files that exist. A *window* is
+//! a fixed run of 256 epochs.
 //!
 //! | path | content |
 //! | --- | --- |
@@ -22,7 +23,7 @@ pub const INDEX: &str = "index.json";
 /// The name of the file with the first epoch to keep.
 pub const START: &str = "start";
 
-/// The epochs whose segments share a folder.
+/// The number of epochs whose segments share a subfolder.
 const GROUP_EPOCHS: u64 = 1000 * WINDOW_EPOCHS;
 
 /// The path of a segment within the shard's folder.
@@ -42,15 +43,15 @@ pub fn checkpoint_name(epoch: u64) -> String {
     format!("accounts/{epoch:010}.accounts")
 }
 
-/// The files of a shard, by their names alone. It is small for an archive of any age, because it
-/// lists whole windows as runs.
+/// The files of a shard, as derived from their names alone. The listing stays small for an archive
+/// of any age, because consecutive whole windows are merged into runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Listing {
     /// The first epoch to keep, or 0 if the archive has never been pruned.
     pub start: u64,
-    /// The runs of epochs whose windows are whole segments, oldest first.
+    /// The runs of epochs that are stored as whole windows, oldest first.
     pub windows: Vec<Span>,
-    /// The pieces.
+    /// The spans of the segments that hold only part of a window.
     pub pieces: BTreeSet<Span>,
     /// The epochs of the checkpoints.
     pub checkpoints: BTreeSet<u64>,
@@ -70,7 +71,7 @@ impl Listing {
                 let mut numbers = file.split(['-', '.']).map_while(|number| number.parse().ok());
                 match (numbers.next(), numbers.next()) {
                     (Some(epoch), None) if name == checkpoint_name(epoch) => {
-                        drop(listing.checkpoints.insert(epoch))
+                        listing.checkpoints.insert(epoch);
                     }
                     (Some(first), Some(last)) if name == segment_name(Span { first, last }) => {
                         match (Span { first, last }) {
@@ -90,8 +91,9 @@ impl Listing {
             Err(error) if error.kind() == io::ErrorKind::NotFound => 0,
             Err(error) => return Err(error),
         };
-        // Pruning always leaves a segment. A start beyond all of them is damaged, and would make an
-        // empty archive look complete.
+        // Pruning always leaves at least one segment, so a `start` after the last segment means
+        // that the `start` file is damaged. Ignore it, because otherwise no epoch would count as
+        // missing and an empty archive would look complete.
         if listing.start > listing.extent().last {
             listing.start = 0;
         }
@@ -110,7 +112,8 @@ impl Listing {
         Span { first: self.start.max(1), last: self.epochs().last().map_or(0, |run| *run.end()) }
     }
 
-    /// The segment that has `epoch`. Of several, it is the one that reaches furthest.
+    /// Returns the span of the segment that contains `epoch`. If several do, it picks the one that
+    /// ends last.
     #[must_use]
     pub fn segment_of(&self, epoch: u64) -> Option<Span> {
         let has_it = |span: &&Span| span.epochs().contains(&epoch);
@@ -132,7 +135,7 @@ impl Listing {
             .chain(self.pieces.iter().copied().filter(move |piece| piece.within(span).count() > 0))
     }
 
-    /// Notes that the segment of `span` exists, or that it no longer does.
+    /// Records whether the segment of `span` exists.
     pub(crate) fn set(&mut self, span: Span, exists: bool) {
         let mut windows = span::union(self.windows.iter().copied());
         match (span.is_window(), exists) {

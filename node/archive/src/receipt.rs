@@ -1,4 +1,8 @@
-//! Proves archived records with paths under a certified header.
+//! Proves archived records with Merkle paths to a certified header.
+//!
+//! A path has two parts. The first leads from the record to the root of its epoch's transaction
+//! trie. The second leads through the *history*, the append-only Merkle log with one entry per
+//! epoch. The history's *peaks* are the roots of its complete subtrees.
 
 use crate::body::Decided;
 use crate::head::Head;
@@ -8,8 +12,8 @@ use smt_types::proof::{HistoryReceipt, Record};
 use smt_types::{Bounded, Digest};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Makes the receipt of a record of `decided`, under the certified header of its segment. Returns
-/// `None` if that is another segment.
+/// Builds the receipt for a record of `decided`, under the certified header in `head`. Returns
+/// `None` if `decided` belongs to another segment.
 #[must_use]
 pub fn receipt(head: &Head, decided: &Decided, record: Record) -> Option<HistoryReceipt> {
     let mut paths = Paths::new(head.history.clone());
@@ -31,14 +35,14 @@ pub fn receipt(head: &Head, decided: &Decided, record: Record) -> Option<History
     })
 }
 
-/// Makes paths to records while it follows the history, epoch by epoch. It keeps only those nodes
-/// of the history that the paths need, so years of history take little memory.
+/// Builds paths to records while it replays the history epoch by epoch. It keeps only the history
+/// nodes that the paths need, so years of history take little memory.
 pub(crate) struct Paths {
     history: History,
     nodes: BTreeMap<(u8, u64), Hash>,
-    /// The indices in the history of the epochs with paths.
+    /// The history indices of the epochs that contain a record to prove.
     wanted: BTreeSet<u64>,
-    /// The paths so far. They get their part within the history at the end.
+    /// The paths so far. Their part within the history is filled in by `finish`.
     paths: Vec<SlotProof>,
 }
 
@@ -63,7 +67,8 @@ impl Paths {
             trie: decided.transactions.path(&key),
         }));
         if self.paths.len() > count {
-            // The present peaks are the left siblings on the way from this entry to any later root.
+            // This epoch's entry is appended next. On its path to any later root of the history,
+            // the left siblings are exactly the current peaks, so save them now.
             self.keep_peaks();
             self.wanted.insert(self.history.size());
         }
@@ -71,7 +76,8 @@ impl Paths {
         self.skip(&entry)
     }
 
-    /// Appends the entry of the next epoch.
+    /// Appends the next epoch's entry without starting a path, and keeps the new nodes that are
+    /// siblings on an existing path.
     fn skip(&mut self, entry: &Hash) -> Option<()> {
         let Paths { history, nodes, wanted, .. } = self;
         let keep = |height: u8, index: u64, hash: &Hash| {
@@ -92,7 +98,8 @@ impl Paths {
             .extend(self.history.peaks().map(|(height, index, hash)| ((height, index), *hash)));
     }
 
-    /// The paths in the order of their keys, under the history at the last epoch that was appended.
+    /// Completes the paths against the history at the last appended epoch, and returns them in the
+    /// order in which their keys were added.
     pub(crate) fn finish(mut self) -> Option<Vec<SlotProof>> {
         self.keep_peaks();
         let complete = |path: &SlotProof| {

@@ -1,4 +1,4 @@
-//! A cut as rows, for exports and for indexers.
+//! Converts a cut into table rows, for exports and indexers.
 
 use crate::body::Decided;
 use smt_api::convert::address_text;
@@ -20,7 +20,7 @@ pub enum Row {
     Payment(PaymentRow),
     /// A payment that has arrived from another shard.
     Credit(PaymentRow),
-    /// A seq without a payment.
+    /// A sequence number that was used up without a payment.
     Void(VoidRow),
     /// An operation.
     Operation(OperationRow),
@@ -28,17 +28,17 @@ pub enum Row {
     Event(EventRow),
 }
 
-/// A time in microseconds since 1970, in RFC 3339 and UTC.
+/// Formats microseconds since 1970 as an RFC 3339 time in UTC.
 #[must_use]
 pub fn time_text(time_us: u64) -> String {
-    // The format ends with the year 9999.
+    // Clamp the time, because RFC 3339 ends with the year 9999.
     let since = Duration::from_micros(time_us).min(Duration::from_secs(253_402_300_799));
     humantime::format_rfc3339_micros(UNIX_EPOCH.checked_add(since).unwrap_or(UNIX_EPOCH))
         .to_string()
 }
 
-/// The rows of a cut after the first `skip`, in the same order on every node. The cut's fees are no
-/// payment, so they have no row.
+/// Returns the rows of a cut, omitting the first `skip`. The order is the same on every node. The
+/// credit that collects the cut's fees is not a payment, so it has no row.
 pub fn rows<'a>(
     decided: &'a Decided,
     genesis: &Genesis,
@@ -64,8 +64,8 @@ pub fn rows<'a>(
         fee: genesis.limits.fee(),
         time: time_text(decided.cut.time_us()),
     };
-    // Skipping comes before converting, because a reader of a large epoch skips most of it for each
-    // page.
+    // Skip before converting, because a client that pages through a large epoch skips most of it on
+    // each request.
     signed
         .chain(credits)
         .chain(body.voids.iter().map(Source::Void))
@@ -74,7 +74,7 @@ pub fn rows<'a>(
         .map(move |source| writer.row(source))
 }
 
-/// What a row is made from.
+/// The record from which a row is built.
 enum Source<'a> {
     Signed(&'a Payment),
     Credit(&'a Credit),

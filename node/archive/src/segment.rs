@@ -35,21 +35,21 @@ pub fn read_head(source: &mut dyn Read, trust: &Trust) -> io::Result<Head> {
     Ok(head)
 }
 
-/// The bytes with which the segment of `head` begins.
+/// Encodes the start of a segment file, which is the mark followed by `head`.
 #[must_use]
 pub fn beginning(head: &Head) -> Vec<u8> {
     [MARK, Frame::pack(head).as_bytes()].concat()
 }
 
-/// Writes the parts of a file, and ends it with their checksum.
-pub(crate) struct Summing<W> {
+/// A writer that hashes everything written, and appends the checksum at the end.
+pub(crate) struct ChecksumWriter<W> {
     output: W,
     hasher: blake3::Hasher,
 }
 
-impl<W: Write> Summing<W> {
-    pub(crate) fn new(output: W) -> Summing<W> {
-        Summing { output, hasher: blake3::Hasher::new() }
+impl<W: Write> ChecksumWriter<W> {
+    pub(crate) fn new(output: W) -> ChecksumWriter<W> {
+        ChecksumWriter { output, hasher: blake3::Hasher::new() }
     }
 
     pub(crate) fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
@@ -81,9 +81,9 @@ pub struct Segment {
     path: PathBuf,
     file: File,
     head: Head,
-    /// Where the frame of each epoch begins.
+    /// The file offset of each epoch's frame.
     offsets: BTreeMap<u64, u64>,
-    /// Where the checksum begins.
+    /// The file offset of the checksum.
     end: u64,
 }
 
@@ -123,7 +123,7 @@ impl Segment {
         &self.head
     }
 
-    /// The frame of an epoch as it is in the file, not verified. Returns `None` if the body is
+    /// Reads the frame of an epoch without verifying it. Returns `None` if the epoch's body is
     /// empty.
     ///
     /// # Errors

@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::ops::RangeInclusive;
 
-/// The epochs of a window. The first window has the epochs 1 to 256, because epoch 0 is the
-/// genesis.
+/// The number of epochs in a window. The first window covers epochs 1 to 256, because epoch 0 is
+/// the genesis.
 pub const WINDOW_EPOCHS: u64 = 256;
 
 /// A set of epochs, stored as its runs.
@@ -41,37 +41,38 @@ impl Span {
         Span { first: before.saturating_add(1), last: before.saturating_add(WINDOW_EPOCHS) }
     }
 
-    /// Whether it is a whole window.
+    /// Returns whether the span is exactly one window.
     #[must_use]
     pub fn is_window(self) -> bool {
         self == Span::window_of(self.first)
     }
 
-    /// Whether one file can hold it: it is not empty, and lies within one window.
+    /// Returns whether the span is non-empty and lies within one window, so that one file can hold
+    /// it.
     #[must_use]
     pub fn fits_window(self) -> bool {
         (1..=self.last).contains(&self.first) && self.last <= Span::window_of(self.first).last
     }
 
-    /// Its epochs.
+    /// Returns the span as a range.
     #[must_use]
     pub fn epochs(self) -> RangeInclusive<u64> {
         self.first..=self.last
     }
 
-    /// The number of its epochs.
+    /// Returns the number of epochs in the span.
     #[must_use]
     pub fn count(self) -> u64 {
         self.last.saturating_add(1).saturating_sub(self.first)
     }
 
-    /// The epochs that it shares with `other`. The result may be empty.
+    /// Returns the intersection with `other`, which may be empty.
     #[must_use]
     pub fn within(self, other: Span) -> Span {
         Span { first: self.first.max(other.first), last: self.last.min(other.last) }
     }
 
-    /// The runs of its epochs that are in `epochs`, oldest first.
+    /// Returns the parts of the span that are in `epochs`, oldest first.
     #[must_use]
     pub fn among(self, epochs: &Epochs) -> Vec<Span> {
         match self.count() {
@@ -82,7 +83,7 @@ impl Span {
         }
     }
 
-    /// The runs of its epochs that are not in `epochs`, oldest first.
+    /// Returns the parts of the span that are not in `epochs`, oldest first.
     #[must_use]
     pub fn without(self, epochs: &Epochs) -> Vec<Span> {
         match self.count() {

@@ -1,17 +1,21 @@
-//! The statement of a key's account: everything that it has paid and received between two cuts,
-//! with the proof that nothing is left out.
+//! An account statement: everything that a key's account has paid and received between two cuts,
+//! with a proof that nothing is left out.
 //!
-//! Proofs of the account under both headers give its balances and seqs, and each line has a path in
-//! the history. The seqs prove that the debits are complete, because a key can only lose money by
-//! signing the next one. The sum then proves that the credits are complete, because each of them is
-//! positive.
+//! Account proofs under the opening and closing headers give the account's balance and next seq at
+//! both ends. Each line of the statement has a Merkle path that proves it is in the shard's
+//! history. Completeness follows in two steps:
 //!
-//! A statement file is the mark `smt statement 1` with a line feed, one [`Frame`] with the
+//! 1. A key can lose money only by signing a payment with its next seq. So if the lines cover every
+//!    seq between the two ends, no outgoing payment is missing.
+//! 2. Every incoming amount is positive. So if the lines add up to the change of the balance, no
+//!    incoming payment is missing either.
+//!
+//! A statement file consists of the mark `smt statement 1` with a line feed, one [`Frame`] with the
 //! [`Statement`], and a checksum.
 
 use crate::balances::Balances;
 use crate::error::{ArchiveError, Flaw};
-use crate::folder::{Folder, GoesOn};
+use crate::folder::{Folder, ShouldContinue};
 use crate::frame::Frame;
 use crate::head::{Cut, Head};
 use crate::receipt::Paths;
@@ -32,19 +36,19 @@ const MARK: &[u8] = b"smt statement 1\n";
 /// The most bytes of a statement before compression. A line takes about 1.5 KB.
 const STATEMENT_BYTES_MAX: usize = u32::MAX as usize;
 
-/// What has happened to the account.
+/// A record that concerns the account.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Movement {
-    /// It has made this payment, or a key of the same shard has paid it.
+    /// A payment that the account made, or received from a key of the same shard.
     Payment(SignedPayment),
-    /// It was paid from another shard or by an object, or it has collected fees.
+    /// Money that the account received from another shard, from an object, or as collected fees.
     Credit(Credit),
-    /// A cut has passed this seq without a payment.
+    /// A seq of the account that a cut used up without a payment.
     Void(Seq),
 }
 
 impl Movement {
-    /// Everything in a body that concerns the key with this address.
+    /// Returns all movements in `body` that concern `account`.
     fn all_of(body: &Body, account: Address) -> impl Iterator<Item = Movement> {
         let is_its = move |signed: &&SignedPayment| {
             signed.payment.payee == account || signed.payment.payer.address() == account
@@ -65,7 +69,7 @@ impl Movement {
             .chain(voids)
     }
 
-    /// The seq of `account` that it has used, if any.
+    /// Returns the seq of `account` that this movement used up, if any.
     fn seq_of(&self, account: Address) -> Option<Seq> {
         match self {
             Movement::Payment(SignedPayment { payment, .. }) => {
@@ -76,8 +80,8 @@ impl Movement {
         }
     }
 
-    /// What it has added to the balance of `account`, where a payment costs `fee`. Returns `None`
-    /// if it does not concern that account.
+    /// Returns the signed change to the balance of `account`, given the `fee` for a payment.
+    /// Returns `None` if the movement does not concern that account.
     fn change(&self, account: Address, fee: Amount) -> Option<i128> {
         match self {
             Movement::Payment(SignedPayment { payment, .. })
@@ -95,7 +99,7 @@ impl Movement {
         }
     }
 
-    /// The key of its leaf in the transaction trie.
+    /// Returns the key of the movement's leaf in the transaction trie.
     fn key(&self, payer: Address) -> Key {
         match self {
             Movement::Payment(signed) => slot_key(&signed.payment.slot()),
@@ -104,7 +108,8 @@ impl Movement {
         }
     }
 
-    /// Whether `path` leads to it from the history of `cut`.
+    /// Returns whether `path` proves that the movement is in the history of the given cut. A
+    /// payment's signature is verified as well.
     fn is_proven(
         &self,
         payer: Address,
@@ -134,9 +139,10 @@ impl Movement {
 /// One line of a statement.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Line {
-    /// What has happened.
+    /// The payment, credit or voided seq.
     pub movement: Movement,
-    /// The path to it from the closing header. It also proves the epoch.
+    /// The Merkle path from the closing header to the movement. It also proves the movement's
+    /// epoch.
     pub path: SlotProof,
 }
 
@@ -147,7 +153,7 @@ pub struct Boundary {
     pub epoch: u64,
     /// A head that certifies the header of that epoch.
     pub head: Head,
-    /// The account under that header.
+    /// The proof of the account under that epoch's header.
     pub proof: AccountProof,
 }
 
@@ -170,7 +176,7 @@ impl Boundary {
     }
 }
 
-/// A statement. It proves nothing before [`Statement::verify`].
+/// An account statement. Nothing in it may be trusted until [`Statement::verify`] has succeeded.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Statement {
     /// The genesis file, so that an auditor needs only its hash.
@@ -181,11 +187,11 @@ pub struct Statement {
     pub opening: Boundary,
     /// The last cut of the statement.
     pub closing: Boundary,
-    /// What has happened in between, by epoch.
+    /// The movements between the two cuts, ordered by epoch.
     pub lines: Vec<Line>,
-    /// Heads that prove the day of every line. Each day that has lines gets one head for the epoch
-    /// of its first line, and one for that of its last. Times ascend with the epochs, so all lines
-    /// between the two are of the same day.
+    /// Certified headers that prove the date of every line. Each day with lines gets one head for
+    /// the epoch of its first line and one for the epoch of its last. Cut times ascend, so all
+    /// lines between those two epochs fall on the same day.
     pub dates: Vec<Head>,
 }
 
@@ -203,17 +209,16 @@ pub struct Proven<'a> {
 /// A verified line.
 #[derive(Clone, Copy, Debug)]
 pub struct ProvenLine<'a> {
-    /// What has happened.
+    /// The payment, credit or voided seq.
     pub movement: &'a Movement,
     /// The epoch of its cut.
     pub epoch: u64,
-    /// The beginning of the day of that cut in UTC, in microseconds since 1970.
+    /// The start of the UTC day of the line's cut, in microseconds since 1970.
     pub day_us: u64,
-    /// What it has added to the balance. It is negative for a payment of the account, and then
-    /// includes the fee.
+    /// The change to the balance. For an outgoing payment it is negative and includes the fee.
     pub change: i128,
-    /// The balance after this line and all before it. Payments within one epoch have no order, and
-    /// those that are received are listed first.
+    /// The running balance after this line. Payments within one epoch have no order, so incoming
+    /// ones are listed first.
     pub balance: i128,
 }
 
@@ -233,11 +238,11 @@ impl Statement {
         folder: &Folder,
         account: Address,
         span: Span,
-        goes_on: GoesOn<'_>,
+        should_continue: ShouldContinue<'_>,
     ) -> Result<Statement, ArchiveError> {
         folder.require(span)?;
         let invalid = folder.invalid();
-        let mut balances = Balances::at(folder, span.first.saturating_sub(1), goes_on)?;
+        let mut balances = Balances::at(folder, span.first.saturating_sub(1), should_continue)?;
         let opening = Boundary::of(folder, &balances, &account)?;
         let mut paths = Paths::new(
             opening.head.history_at(opening.epoch).ok_or(ArchiveError::missing(opening.epoch))?,
@@ -256,7 +261,7 @@ impl Statement {
                 .ok_or_else(|| invalid(Flaw::Chain(decided.cut.epoch())))?;
             movements.extend(own);
             balances.apply(&decided, folder.trust().fee).map_err(&invalid)?;
-            if !goes_on(decided.cut.epoch()) {
+            if !should_continue(decided.cut.epoch()) {
                 return Err(ArchiveError::Interrupted);
             }
         }
@@ -298,8 +303,8 @@ impl Statement {
         if account.is_object() || self.opening.epoch > self.closing.epoch {
             return Err(Flaw::Statement("it is not for a key, or it closes before it opens"));
         }
-        // The closing head goes first, because its hand-overs may show that the opening one has the
-        // wrong signers.
+        // Verify the closing head first, because its hand-overs may reveal that the opening head is
+        // signed by the wrong committee.
         let closing = self.closing.verify(trust, &account)?;
         let opening = self.opening.verify(trust, &account)?;
         let (days, mut leaves, mut lines) = (self.days(trust)?, BTreeSet::new(), Vec::new());
@@ -338,7 +343,8 @@ impl Statement {
         Ok(Proven { opening, closing, lines })
     }
 
-    /// The day of each epoch that `dates` prove.
+    /// Verifies the heads in `dates`, and returns a map from their epochs to the start of each
+    /// epoch's day.
     fn days(&self, trust: &Trust) -> Result<BTreeMap<u64, u64>, Flaw> {
         let day = |head: &Head| {
             head.verify(trust)?;

@@ -1,5 +1,8 @@
 //! What a reader of an archive trusts: the genesis, and the committees that hand-overs have proven
 //! since.
+//!
+//! A *succession* is a shard's verified chain of committees from the genesis on. A committee has
+//! *closed* once it has handed over to the next.
 
 use crate::error::Flaw;
 use smt_base::lock;
@@ -18,8 +21,8 @@ pub struct Trust {
     /// The fee of a payment, which the genesis fixes.
     pub fee: Amount,
     first: Arc<Committee>,
-    /// The longest succession seen. No header counts that is signed by a committee which had closed
-    /// by it.
+    /// The longest succession seen so far. A header is rejected if this succession assigns its
+    /// epoch to a different committee than the one that signed it.
     known: Mutex<Succession>,
     /// The succession of the last verified header. Most segments have the same hand-overs as the
     /// one before, so they are verified once.
@@ -45,7 +48,7 @@ impl Trust {
         })
     }
 
-    /// The same with other signature schemes, such as the simulator's.
+    /// Replaces the signature checker, for example with the simulator's.
     #[must_use]
     pub fn with_checker(self, checker: impl Checker + 'static) -> Trust {
         Trust { checker: Box::new(checker), ..self }
@@ -57,7 +60,8 @@ impl Trust {
         self.genesis.shard
     }
 
-    /// Adopts a verified succession if it continues the known one.
+    /// Replaces the known succession with the verified `succession`, if that extends it by at least
+    /// one committee.
     pub fn learn(&self, succession: &Succession) {
         let mut known = lock(&self.known);
         if succession.committees().rev().skip(1).any(|committee| committee == known.newest()) {
@@ -65,15 +69,16 @@ impl Trust {
         }
     }
 
-    /// Whether the committee of this header is known to have closed. Its keys may have leaked
-    /// since, so its signatures prove less than a chain of headers that leads to a later committee.
+    /// Returns whether the committee of this header is known to have closed. A closed committee's
+    /// keys may have leaked, so its signatures prove less than a chain of headers that leads to a
+    /// later committee.
     #[must_use]
     pub fn has_closed(&self, header: &SnapshotHeader) -> bool {
         lock(&self.known).hand_over_after(header.epoch).is_some()
     }
 
-    /// Verifies that a quorum of the committee of its epoch has signed `header`. `hand_overs` lead
-    /// from the genesis to that committee.
+    /// Verifies that `header` is signed by a quorum of the committee that served in its epoch.
+    /// `hand_overs` must lead from the genesis to that committee.
     ///
     /// # Errors
     /// [`Flaw`] naming the first fault.

@@ -2,7 +2,7 @@
 
 use crate::balances::Balances;
 use crate::error::{ArchiveError, Flaw};
-use crate::folder::{Folder, GENESIS, GoesOn};
+use crate::folder::{Folder, GENESIS, ShouldContinue};
 use crate::head::Head;
 use crate::listing::{INDEX, Listing, checkpoint_name, segment_name};
 use crate::span::Span;
@@ -12,15 +12,15 @@ use smt_types::genesis::MAX_GENESIS_BYTES;
 use std::io::{self, Read};
 use std::time::Duration;
 
-/// The longest `index.json`.
+/// The largest accepted `index.json`, in bytes.
 const INDEX_BYTES_MAX: usize = 16 << 20;
 
 /// The time limit for connecting, for the beginning of a response, and for the whole of a small
 /// file.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The time limit for a large file. A segment of a busy shard has some hundred megabytes.
-const DOWNLOAD_PATIENCE: Duration = Duration::from_secs(1800);
+const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(1800);
 
 /// The URL of a published archive.
 #[derive(Clone, Debug)]
@@ -30,10 +30,10 @@ pub struct Mirror {
 }
 
 impl Mirror {
-    /// The archive whose `genesis.bin` is directly under `url`.
+    /// Creates a client for the archive whose `genesis.bin` is directly under `url`.
     ///
     /// # Errors
-    /// The rule that the URL breaks.
+    /// A description of the expected form, if the URL is invalid.
     pub fn new(url: &str) -> Result<Mirror, &'static str> {
         let parsed = url
             .parse::<ureq::http::Uri>()
@@ -44,27 +44,27 @@ impl Mirror {
         }
         let config = ureq::Agent::config_builder()
             .tls_config(smt_api::client::tls())
-            .timeout_connect(Some(PATIENCE))
-            .timeout_recv_response(Some(PATIENCE));
+            .timeout_connect(Some(TIMEOUT))
+            .timeout_recv_response(Some(TIMEOUT));
         Ok(Mirror { url: url.trim_end_matches('/').to_owned(), agent: config.build().new_agent() })
     }
 
-    /// The bytes of its genesis file, not verified.
+    /// Downloads the mirror's genesis file without verifying it.
     ///
     /// # Errors
     /// [`ArchiveError::Fetch`].
     pub fn genesis(&self) -> Result<Vec<u8>, ArchiveError> {
-        self.get_all(&format!("{}/{GENESIS}", self.url), MAX_GENESIS_BYTES, DOWNLOAD_PATIENCE)
+        self.get_all(&format!("{}/{GENESIS}", self.url), MAX_GENESIS_BYTES, DOWNLOAD_TIMEOUT)
     }
 
-    /// The files that it claims to have for a shard. Returns `None` if it does not publish that
-    /// shard.
+    /// Downloads the list of files that the mirror claims to have for a shard. Returns `None` if
+    /// the mirror does not publish that shard.
     ///
     /// # Errors
     /// [`ArchiveError::Fetch`], [`ArchiveError::Invalid`].
     pub fn listing(&self, shard: ShardAddress) -> Result<Option<Listing>, ArchiveError> {
         let url = self.url_of(shard, INDEX);
-        let bytes = match self.get_all(&url, INDEX_BYTES_MAX, PATIENCE) {
+        let bytes = match self.get_all(&url, INDEX_BYTES_MAX, TIMEOUT) {
             Err(ArchiveError::Fetch { source, .. }) if source.kind() == io::ErrorKind::NotFound => {
                 return Ok(None);
             }
@@ -78,15 +78,15 @@ impl Mirror {
             .ok_or_else(|| ArchiveError::invalid(url)(Flaw::Malformed("it is no list of segments")))
     }
 
-    /// Copies one segment into `folder`. `accept` may refuse it by its head.
+    /// Copies one segment into `folder`. `accept` sees the segment's head first and may refuse it.
     ///
     /// # Errors
-    /// [`ArchiveError`]. The folder is unchanged then.
+    /// [`ArchiveError`], in which case the folder is unchanged.
     pub fn copy_segment(
         &self,
         folder: &Folder,
         span: Span,
-        goes_on: GoesOn<'_>,
+        should_continue: ShouldContinue<'_>,
         accept: impl FnOnce(&Head) -> Result<(), Flaw>,
     ) -> Result<Span, ArchiveError> {
         let url = self.url_of(folder.trust().shard(), &segment_name(span));
@@ -94,21 +94,22 @@ impl Mirror {
             if head.span == span { accept(head) } else { Err(Flaw::OtherSpan(head.span)) }
         };
         folder.copy(
-            &mut io::BufReader::new(self.get(&url, DOWNLOAD_PATIENCE)?),
+            &mut io::BufReader::new(self.get(&url, DOWNLOAD_TIMEOUT)?),
             &url,
-            goes_on,
+            should_continue,
             accept,
         )
     }
 
-    /// Copies one checkpoint into `folder`, which must have the cut of its epoch.
+    /// Copies one checkpoint into `folder`, which must already contain the cut of that epoch to
+    /// verify it against.
     ///
     /// # Errors
-    /// [`ArchiveError`]. The folder is unchanged then.
+    /// [`ArchiveError`], in which case the folder is unchanged.
     pub fn copy_checkpoint(&self, folder: &Folder, epoch: u64) -> Result<(), ArchiveError> {
         let (cut, url) =
             (folder.cut(epoch)?, self.url_of(folder.trust().shard(), &checkpoint_name(epoch)));
-        Balances::read(&mut self.get(&url, DOWNLOAD_PATIENCE)?, cut)
+        Balances::read(&mut self.get(&url, DOWNLOAD_TIMEOUT)?, cut)
             .map_err(ArchiveError::fetch(&url))?
             .save(folder)
     }
@@ -121,14 +122,13 @@ impl Mirror {
         &self,
         url: &str,
         bytes_max: usize,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Vec<u8>, ArchiveError> {
-        read_from(self.get(url, patience)?, bytes_max).map_err(ArchiveError::fetch(url))
+        read_from(self.get(url, timeout)?, bytes_max).map_err(ArchiveError::fetch(url))
     }
 
-    fn get(&self, url: &str, patience: Duration) -> Result<impl Read + use<>, ArchiveError> {
-        let response =
-            self.agent.get(url).config().timeout_recv_body(Some(patience)).build().call();
+    fn get(&self, url: &str, timeout: Duration) -> Result<impl Read + use<>, ArchiveError> {
+        let response = self.agent.get(url).config().timeout_recv_body(Some(timeout)).build().call();
         let response = response.map_err(|error| match error {
             // Object stores answer 403 for a file that does not exist.
             ureq::Error::StatusCode(403 | 404) => io::Error::new(io::ErrorKind::NotFound, error),

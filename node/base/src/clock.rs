@@ -6,22 +6,23 @@
 //! | is set back by up to 10 s | runs at half speed until the two agree |
 //! | is set back further | does the same, until the command has stopped its replicas and called [`set_back`] |
 //!
-//! A replica's timers and stamps assume that time does not go back, so it has to be rebuilt from
-//! its store. That interrupts its clients, so the small steps that NTP, leap seconds and virtual
-//! machines make do not cause it.
+//! A replica's timers and stamps assume that time never goes back. So when this clock is set back,
+//! each replica has to be rebuilt from its store, which interrupts its clients. Running at half
+//! speed avoids that for the small steps that NTP, leap seconds and virtual machines cause.
 
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Instant, UNIX_EPOCH};
 
-/// The largest lead over the system clock that is worked off at half speed, microseconds.
+/// How far this clock may be ahead of the system clock, in microseconds. Up to this lead, it only
+/// runs at half speed. Beyond it, the clock must be set back.
 const LEAD_US_MAX: u64 = 10_000_000;
 
 /// When the clock was first read.
 static FIRST_READ: LazyLock<Instant> = LazyLock::new(Instant::now);
 
-/// The clock shows this time plus half of the monotonic time since [`FIRST_READ`], in microseconds
-/// since 1970.
+/// The clock's base, in microseconds since 1970. The current time is this value plus half of the
+/// monotonic time since [`FIRST_READ`].
 static BASE_US: AtomicU64 = AtomicU64::new(0);
 
 /// A node's access to the process's clock.
@@ -31,26 +32,26 @@ pub struct Clock {
 }
 
 impl Clock {
-    /// For a node that starts now.
+    /// Returns the clock of a node that starts now. The uptime counts from this call.
     #[must_use]
     pub fn start() -> Clock {
         Clock { started: Instant::now() }
     }
 
-    /// The same as [`now_us`].
+    /// Returns the current time in microseconds since 1970, like [`now_us`].
     #[must_use]
     pub fn now(&self) -> u64 {
         now_us()
     }
 
-    /// Milliseconds since the start.
+    /// Returns the milliseconds since the node started.
     #[must_use]
     pub fn uptime_ms(&self) -> u64 {
         u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 }
 
-/// Now, in microseconds since 1970.
+/// Returns the current time, in microseconds since 1970.
 #[must_use]
 pub fn now_us() -> u64 {
     // The system clock is read first, so that a pause between the two readings cannot put this
@@ -80,7 +81,8 @@ fn system_us() -> u64 {
     u64::try_from(UNIX_EPOCH.elapsed().unwrap_or_default().as_micros()).unwrap_or(u64::MAX / 2)
 }
 
-/// The system's time, or the latest time that an earlier reading has reached at half speed.
+/// Returns the system time, unless the system clock was set back. In that case the result advances
+/// from the earlier readings at half speed, until the system clock catches up.
 fn follow(base_us: &AtomicU64, system_us: u64, monotonic_us: u64) -> u64 {
     let half_us = monotonic_us / 2;
     let wanted_us = system_us.saturating_sub(half_us);

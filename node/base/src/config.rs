@@ -1,11 +1,12 @@
-//! Settings of a command from defaults, a TOML file, `SMT_*` environment variables and flags; later
-//! ones win.
+//! Loads a command's settings from four sources: defaults, a TOML file, `SMT_*` environment
+//! variables and flags. A later source overrides an earlier one.
 //!
-//! Unknown keys in a file are errors. Each value knows its source, which errors,
-//! `smt-node config show --origin` and `smt-node dev --print-config` show. A key's variable is its
-//! path in upper case with underscores and the prefix `SMT_`: `SMT_EPOCH_MS`,
-//! `SMT_RPC_BATCH_CALLS_MAX`. There, commas separate the items of a list, and an empty variable
-//! counts as unset.
+//! Each value remembers its source. Error messages, `smt-node config show --origin` and
+//! `smt-node dev --print-config` display it. An unknown key in a file is an error.
+//!
+//! A key's environment variable is its path in upper case, with underscores and the prefix `SMT_`:
+//! `SMT_EPOCH_MS`, `SMT_RPC_BATCH_CALLS_MAX`. In a variable, commas separate the items of a list.
+//! An empty variable counts as unset.
 //!
 //! The environment is shared with other commands and programs. So an unknown variable is an error
 //! only if it is probably a mistyped setting of this command. Others are
@@ -29,7 +30,7 @@ const FILE_BYTES_MAX: u64 = 1 << 20;
 /// Prefix of all variables.
 const PREFIX: &str = "SMT_";
 
-/// Variables that commands with settings read, but that are no settings.
+/// Variables that commands read for other purposes, and that must not be mistaken for settings.
 const OTHER_VARIABLES: &[&str] = &["SMT_CONFIG", MOUNTED_SECRETS];
 
 /// A command's settings: numbers, texts, switches, lists of texts, and tables of those.
@@ -96,7 +97,7 @@ pub enum ConfigError {
         origin: String,
         /// All keys known there.
         known: Vec<String>,
-        /// The one that it resembles.
+        /// The known key that the unknown one resembles, if any.
         meant: Option<String>,
     },
     /// A value of a wrong type or out of range.
@@ -151,8 +152,9 @@ pub struct Layered<S> {
 }
 
 impl<S: Settings> Layered<S> {
-    /// Combines `file` (if given), `variables` (of which only `SMT_*` count) and `flags` as (flag,
-    /// key path, value).
+    /// Loads the settings from `file` (if given), `variables` and `flags`. Only variables that
+    /// begin with `SMT_` count. Each element of `flags` has the flag's name, the key path that it
+    /// sets, and the value.
     ///
     /// # Errors
     /// [`ConfigError`] with the key and its source.
@@ -195,7 +197,8 @@ impl<S: Settings> Layered<S> {
         &self.settings
     }
 
-    /// The variables `SMT_*` that are neither settings of this command nor an orchestrator's.
+    /// Returns the `SMT_*` variables that were ignored because they are not settings of this
+    /// command. Variables that Kubernetes or Docker sets are left out.
     #[must_use]
     pub fn ignored(&self) -> &[String] {
         &self.ignored
@@ -241,8 +244,8 @@ impl<S: Settings> Layered<S> {
 /// Whether a text can be an item of a list.
 type IsRight = fn(&str) -> bool;
 
-/// Lists in the table `rpc` with a rule for each item. An invalid item would never match, and
-/// nobody would notice.
+/// The lists in the table `rpc`, each with a check for its items and the rule to report. Without
+/// the check, an invalid item would never match, and nobody would notice.
 const ENDPOINT_LISTS: [(&str, IsRight, &str); 4] = [
     (
         "rpc.allowed_hosts",
@@ -285,7 +288,7 @@ fn check_endpoint<S: Settings>(settings: &S) -> Result<(), Broken> {
     Ok(())
 }
 
-/// All settings by key path.
+/// Returns all settings as a flat list of key paths and values.
 #[must_use]
 pub fn flat<S: Serialize>(settings: &S) -> Vec<(String, serde_json::Value)> {
     let mut found = Vec::new();
@@ -305,7 +308,7 @@ pub fn flat<S: Serialize>(settings: &S) -> Vec<(String, serde_json::Value)> {
     found
 }
 
-/// All key paths with example values.
+/// Returns all key paths with their default values, which serve as examples of each key's type.
 fn keys<S: Settings>() -> BTreeMap<String, serde_json::Value> {
     flat(&S::default()).into_iter().collect()
 }
@@ -359,8 +362,8 @@ fn read_file(
     Ok(Layer { origin, values })
 }
 
-/// Whether a setting is a number of bytes. It then takes a size such as `12GiB` too, from every
-/// source.
+/// Whether a setting is a number of bytes. Such a setting also accepts a size like `12GiB`, from
+/// every source.
 fn is_size(key: &str) -> bool {
     key.contains("bytes")
 }
@@ -386,7 +389,8 @@ fn parse_sizes(table: &mut Dict, origin: &str) -> Result<(), ConfigError> {
     Ok(())
 }
 
-/// The layers of the variables that are settings, and the names of those that are ignored.
+/// Returns one layer for each environment variable that is a setting, and the names of the `SMT_*`
+/// variables that are ignored.
 fn read_variables(
     variables: impl IntoIterator<Item = (OsString, OsString)>,
     known: &BTreeMap<String, serde_json::Value>,
@@ -447,11 +451,12 @@ fn read_variables(
     Ok((layers, ignored))
 }
 
-/// The known key or variable that `name` is probably a slip for. Apart from case and separators, it
-/// differs by one letter, or by two in a long name. Or it lacks the unit at the end, or has a
-/// command's name in front.
+/// Returns the known key or variable that `name` is probably a typo for.
+///
+/// Ignoring case and separators, `name` matches if it differs by one letter, or by two in a long
+/// name. It also matches if it lacks the unit at the end, or has a command's name in front.
 fn meant<'a>(name: &str, known: impl IntoIterator<Item = &'a String>) -> Option<String> {
-    /// Letters from which a name is long.
+    /// The number of letters from which a name counts as long.
     const LONG: usize = 8;
     let letters = |name: &str| {
         name.strip_prefix(PREFIX).unwrap_or(name).replace(['_', '.', '-'], "").to_uppercase()
@@ -506,7 +511,7 @@ pub fn variable(path: &str) -> String {
     format!("{PREFIX}{}", path.replace('.', "_").to_uppercase())
 }
 
-/// The first type error, with its source.
+/// Converts figment's first type error into an error that names the key and its source.
 fn refused(error: figment::Error) -> ConfigError {
     let origin = error
         .metadata

@@ -36,17 +36,17 @@ pub fn make_dir(path: &Path) -> io::Result<()> {
     }
 }
 
-/// Like [`make_dir`], for a directory that a service uses, such as that of its state or its
-/// archive.
+/// Like [`make_dir`], but also checks the owner. Use it for a directory that a service works in,
+/// such as its state or archive directory.
 ///
 /// # Errors
-/// Also those of [`check_owner`].
+/// An error of the file system or of [`check_owner`].
 pub fn make_own_dir(path: &Path) -> io::Result<()> {
     make_dir(path).and_then(|()| check_owner(path))
 }
 
-/// Gives a file that root has written to the owner of its directory, so that the service which runs
-/// as that user can use it.
+/// If this process runs as root, transfers `file` to the owner of its directory, so that a service
+/// which runs as that user can use the file.
 ///
 /// # Errors
 /// An error of the file system.
@@ -56,8 +56,8 @@ pub fn give_to_owner(file: &Path) -> io::Result<()> {
     std::os::unix::fs::lchown(file, owner.map(|dir| dir.uid()), None)
 }
 
-/// Refuses to let root change the directory of another user, who could no longer use the files that
-/// root has written.
+/// Fails if this process runs as root and `dir` belongs to another user. That user could not use
+/// the files that root would write there.
 ///
 /// # Errors
 /// [`ErrorKind::PermissionDenied`], with the command that would work. A directory that does not
@@ -91,8 +91,8 @@ pub fn create(path: &Path, bytes: &[u8]) -> io::Result<()> {
     step(Step::Synced)
 }
 
-/// Like [`create`], but a power cut may damage the file. For thousands of files that can be made
-/// again.
+/// Like [`create`], but without a sync, so a power cut may damage the file. Use it to write
+/// thousands of files that can be generated again.
 ///
 /// # Errors
 /// An error of the file system.
@@ -142,12 +142,12 @@ pub fn read_from(source: impl Read, max: usize) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// If this variable is `true`, secret files may be readable by others. Containers mount them
-/// read-only with such modes, so that `chmod` is no remedy.
+/// If this variable is `true`, secret files may be readable by other users. Containers mount
+/// secrets read-only with such modes, so the operator cannot fix them with `chmod`.
 pub const MOUNTED_SECRETS: &str = "SMT_MOUNTED_SECRETS";
 
-/// The permission bits of a file or directory for others than the owner; 0 for pipes and terminals.
-/// With [`MOUNTED_SECRETS`], read permission is ignored.
+/// Returns the permission bits that a file or directory grants to users other than its owner, or 0
+/// for pipes and terminals. With [`MOUNTED_SECRETS`], read permission is ignored.
 ///
 /// # Errors
 /// An error of the file system.
@@ -201,17 +201,17 @@ fn write_temporary(path: &Path, bytes: &[u8]) -> io::Result<PathBuf> {
 /// The points at which a crash can interrupt writing a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
-    /// An empty temporary file.
+    /// The temporary file exists and is empty.
     Opened,
-    /// Half of the bytes.
+    /// Half of the bytes are written.
     HalfWritten,
-    /// All bytes, synced, under the temporary name.
+    /// All bytes are written and synced under the temporary name.
     Written,
-    /// It has its final name; the directory is not yet synced.
+    /// The file has its final name, but the directory is not yet synced.
     Named,
     /// The temporary name is removed.
     Cleaned,
-    /// All done.
+    /// The directory is synced, so the write is complete.
     Synced,
 }
 

@@ -1,18 +1,18 @@
-//! Machines by name or address, as texts and as multiaddrs.
+//! Parses and formats host names, IP addresses, networks and multiaddrs.
 
 use ipnet::IpNet;
 use smt_gossip::Multiaddr;
 use std::net::{IpAddr, SocketAddr};
 
-/// Whether a text is a possible name in `Host`.
+/// Whether `text` is a valid host name, without a port, for the HTTP header `Host`.
 #[must_use]
 pub fn is_host(text: &str) -> bool {
     !text.is_empty()
         && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte))
 }
 
-/// Whether a text is a possible `Origin`, such as `https://wallet.example`. It has a port only if
-/// that is not the scheme's default.
+/// Whether `text` is a value that a browser could send in the header `Origin`, such as
+/// `https://wallet.example`. Browsers omit the scheme's default port.
 #[must_use]
 pub fn is_origin(text: &str) -> bool {
     let Some((scheme, host)) = text.split_once("://") else { return text == "null" };
@@ -52,8 +52,8 @@ pub fn network(text: &str) -> Option<IpNet> {
     text.parse::<IpNet>().ok().or_else(|| text.parse::<IpAddr>().ok().map(IpNet::from))
 }
 
-/// The networks that limits count a client in, from the narrowest to the widest, each with the
-/// multiple of a client's limit that it gets.
+/// Returns the networks in which a client's usage is counted, from the narrowest to the widest.
+/// Each comes with its limit, as a multiple of a single client's limit.
 ///
 /// An IPv4 address is a client. With IPv6, a /64 is usually one machine, a /56 a household, and a
 /// /48 a site. Anybody can get a /48, so the wider networks are bounded too. Their limits are
@@ -66,7 +66,7 @@ pub fn client_networks(ip: IpAddr) -> impl DoubleEndedIterator<Item = (IpNet, u3
         .filter_map(move |&(bits, multiple)| Some((IpNet::new(ip, bits).ok()?.trunc(), multiple)))
 }
 
-/// A client's network as people write it: a single address has no prefix length.
+/// Formats a client's network for people: a single address is written without a prefix length.
 #[must_use]
 pub fn network_name(network: IpNet) -> String {
     if network.prefix_len() == network.max_prefix_len() {
@@ -76,7 +76,7 @@ pub fn network_name(network: IpNet) -> String {
     }
 }
 
-/// `/ip4/…/tcp/…` of an address.
+/// Converts a socket address to the multiaddr `/ip4/…/tcp/…` or `/ip6/…/tcp/…`.
 #[must_use]
 pub fn multiaddr(addr: SocketAddr) -> Multiaddr {
     let family = if addr.is_ipv4() { "ip4" } else { "ip6" };
@@ -104,7 +104,7 @@ pub struct Named<'a> {
     pub host: &'a str,
     /// The TCP port.
     pub port: u16,
-    /// Selects the wanted kind of address.
+    /// Whether a resolved address is of the wanted family (IPv4, IPv6 or either).
     pub fits: fn(&SocketAddr) -> bool,
 }
 

@@ -21,10 +21,11 @@ pub const BOUNDS_S: [f64; 15] = [
     f64::INFINITY,
 ];
 
-/// How long something has taken, each time since the process started.
+/// A histogram of all durations recorded since the process started.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Latencies {
-    /// For each of [`BOUNDS_S`], the number of durations up to it that exceed the bound before.
+    /// The number of durations in each bucket of [`BOUNDS_S`]. The counts are not cumulative: a
+    /// bucket excludes the durations of the buckets before it.
     pub counts: [u64; BOUNDS_S.len()],
     /// The sum of all durations.
     pub sum: Duration,

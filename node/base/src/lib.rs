@@ -10,6 +10,7 @@ pub mod logging;
 pub mod output;
 pub mod process;
 pub mod resources;
+pub mod stderr;
 pub mod text;
 pub mod usage;
 pub mod version;

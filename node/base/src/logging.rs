@@ -1,21 +1,19 @@
 //! The log on standard error: text on a terminal, otherwise one JSON object per line. Its filter
 //! can be changed while the process runs.
 //!
-//! A node must go on even if nobody reads its log. So after [`detach`], a thread of its own writes
-//! the lines, and those that do not fit into its queue are dropped and counted.
+//! A node must keep running even if nobody reads its log. So after [`detach`](crate::stderr::detach), a separate thread
+//! writes the lines, and lines that do not fit into its queue are dropped and counted.
 
 use crate::output::{escaped, one_line};
+use crate::stderr::Stderr;
 use std::io::{self, IsTerminal, Write};
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::mpsc::{SyncSender, sync_channel};
 use std::sync::{Mutex, OnceLock, PoisonError};
-use std::time::{Duration, Instant};
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::ParseError;
 use tracing_subscriber::fmt::format::debug_fn;
 use tracing_subscriber::reload::{Error, Handle};
 
-/// Sets another filter.
+/// A function that replaces the filter of the running log.
 type Change = Box<dyn Fn(EnvFilter) -> Result<(), Error> + Send + Sync>;
 
 static LOG: OnceLock<(Change, Mutex<String>)> = OnceLock::new();
@@ -42,7 +40,7 @@ pub fn set_up(filter: &str) -> Result<(), ParseError> {
         // Each value is escaped by itself, so that the log keeps its colours.
         let fields = debug_fn(|to, field, value| match field.name() {
             "message" => to.write_str(&one_line(&format!("{value:?}"))),
-            // The origin of a library's record, which the line shows already.
+            // These fields name the origin of a library's record, which the line already contains.
             name if name.starts_with("log.") => Ok(()),
             name => write!(to, " {name}={}", one_line(&format!("{value:?}"))),
         });
@@ -57,70 +55,7 @@ pub fn set_up(filter: &str) -> Result<(), ParseError> {
     Ok(())
 }
 
-/// The most lines that wait for standard error.
-const QUEUE_LINES: usize = 4_096;
-
-/// The longest wait for the queue in [`flush`].
-const FLUSH_MAX: Duration = Duration::from_millis(500);
-
-static QUEUE: OnceLock<SyncSender<Vec<u8>>> = OnceLock::new();
-static QUEUED: AtomicU64 = AtomicU64::new(0);
-static DROPPED: AtomicU64 = AtomicU64::new(0);
-
-/// From now on, neither the log nor [`say`](crate::output::say) waits for standard error.
-///
-/// # Errors
-/// The thread cannot be started.
-pub fn detach() -> io::Result<()> {
-    let (queue, lines) = sync_channel::<Vec<u8>>(QUEUE_LINES);
-    std::thread::Builder::new().name("log".to_owned()).spawn(move || {
-        for line in lines {
-            if io::stderr().write_all(&line).is_err() {
-                DROPPED.fetch_add(1, Ordering::Relaxed);
-            }
-            QUEUED.fetch_sub(1, Ordering::Relaxed);
-        }
-    })?;
-    QUEUE.get_or_init(|| queue);
-    Ok(())
-}
-
-/// Gives the lines in the queue a moment to be written. Call it before the process ends.
-pub fn flush() {
-    let began = Instant::now();
-    while QUEUED.load(Ordering::Relaxed) > 0 && began.elapsed() < FLUSH_MAX {
-        std::thread::sleep(Duration::from_millis(1));
-    }
-}
-
-/// The number of lines that have been dropped since the start.
-pub fn dropped() -> u64 {
-    DROPPED.load(Ordering::Relaxed)
-}
-
-/// Standard error, or the queue for it. Each write has to be a whole line.
-pub(crate) struct Stderr;
-
-impl Write for Stderr {
-    fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        let Some(queue) = QUEUE.get() else {
-            return io::stderr().write_all(line).map(|()| line.len());
-        };
-        QUEUED.fetch_add(1, Ordering::Relaxed);
-        if queue.try_send(line.to_vec()).is_err() {
-            QUEUED.fetch_sub(1, Ordering::Relaxed);
-            DROPPED.fetch_add(1, Ordering::Relaxed);
-        }
-        Ok(line.len())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        flush();
-        Ok(())
-    }
-}
-
-/// Standard error, for whole lines of JSON.
+/// A writer to standard error that escapes control characters in whole lines of JSON.
 struct Escaped;
 
 impl Write for Escaped {
@@ -150,13 +85,13 @@ where
     Handle<EnvFilter, S>: Send + Sync,
 {
     let change: Change = Box::new(move |filter| handle.reload(filter));
-    // `init` panics for a second log, so this is the first.
+    // `init` panics if a log is set up twice, so `LOG` cannot be set already.
     drop(LOG.set((change, Mutex::new(filter.to_owned()))));
 }
 
 fn parse(filter: &str) -> Result<EnvFilter, ParseError> {
-    // gossipsub warns whenever several replicas publish the same header, which is normal. The
-    // others write a line for each stream or frame in excess, so any peer could fill the disk.
+    // gossipsub warns whenever several replicas publish the same header, which is normal. The other
+    // libraries log a line for each excess stream or frame, which would let any peer fill the disk.
     let quiet = if filter.contains("libp2p") {
         ""
     } else {
@@ -165,7 +100,8 @@ fn parse(filter: &str) -> Result<EnvFilter, ParseError> {
     EnvFilter::try_new(format!("{quiet}{}", with_node_crates(filter)))
 }
 
-/// The crates of the node besides `smt_node`. A node operator need not know them.
+/// The crates of the node besides `smt_node`. A filter for `smt_node` covers them too, so that
+/// operators need not know their names.
 const NODE_CRATES: [&str; 7] =
     ["smt_api", "smt_base", "smt_genesis", "smt_replica", "smt_server", "smt_store", "smt_wallet"];
 

@@ -1,10 +1,10 @@
 //! A command's output and exit code: text for people, one JSON line for programs.
 //!
-//! Commands print texts of other users and of endpoints, and a terminal obeys the control
-//! characters in them. So everything is printed through this module, which escapes them. The
-//! escapes are JSON's, so a line of JSON stays valid and keeps its value. Only line feeds pass,
-//! because a command's own text has them: put a foreign text through [`one_line`] where it becomes
-//! part of a line.
+//! Commands print texts that come from other users and from endpoints, and a terminal would obey
+//! any control characters in them. So everything is printed through this module, which escapes
+//! those characters. It uses JSON's escapes, so a line of JSON stays valid and keeps its value.
+//! Only line feeds are not escaped, because a command's own text contains them. Pass an untrusted
+//! text through [`one_line`] before making it part of a line.
 
 use serde_json::{Map, Value, json};
 use std::cell::Cell;
@@ -34,12 +34,13 @@ impl From<Exit> for ExitCode {
     }
 }
 
-/// Something that is reported once: it is noted when the output has been written.
+/// An outcome, such as that of a payment, that must be reported to the user once. It is marked as
+/// reported after the output has been written.
 pub trait Reported: fmt::Debug {
-    /// Notes that it has been reported.
+    /// Records that the outcome has been reported.
     ///
     /// # Errors
-    /// What keeps it from being noted.
+    /// The record cannot be written.
     fn note(&self) -> Result<(), Failure>;
 }
 
@@ -48,14 +49,14 @@ pub trait Reported: fmt::Debug {
 pub struct Report {
     /// Text for people, of one or more lines, without a final line feed.
     pub human: String,
-    /// For programs: an object; `ok` is added.
+    /// The output for programs: a JSON object, to which the field `ok` is added.
     pub json: Value,
-    /// What is reported with it.
+    /// The outcome to mark as reported once this output has been written.
     pub reported: Option<Box<dyn Reported>>,
 }
 
 impl Report {
-    /// A report without a payment's outcome.
+    /// Creates a report that has no outcome to mark as reported.
     #[must_use]
     pub fn new(human: impl Into<String>, json: Value) -> Report {
         Report { human: human.into(), json, reported: None }
@@ -77,7 +78,7 @@ pub struct FailureParts {
     pub message: String,
     /// More values for programs, by name.
     pub fields: Map<String, Value>,
-    /// What is reported with it.
+    /// The outcome to mark as reported once this output has been written.
     pub reported: Option<Box<dyn Reported>>,
 }
 
@@ -111,8 +112,8 @@ impl Failure {
         }))
     }
 
-    /// A failure whose message somebody else has written. People see it in one line, and JSON has
-    /// it exactly.
+    /// Creates a failure from an untrusted message. The text output escapes it into one line, and
+    /// the JSON output contains it unchanged.
     pub fn foreign(exit: Exit, kind: &str, message: &str) -> Failure {
         Failure::text(exit, kind, one_line(message)).with("message", message)
     }
@@ -145,8 +146,11 @@ pub fn chain(error: &dyn std::error::Error) -> String {
     text
 }
 
-/// Writes a command's outcome: a report to standard output, a failure to standard error and, as
-/// JSON, to standard output. Afterwards the journal notes which payment's outcome was reported.
+/// Prints a command's outcome and returns the exit code.
+///
+/// A report goes to standard output. A failure goes to standard error, or to standard output if it
+/// is printed as JSON. If the output contains a payment's outcome, the journal then records it as
+/// reported.
 pub fn finish(outcome: Result<Report, Failure>, as_json: bool) -> Exit {
     let (exit, reported, written) = match outcome {
         Ok(Report { human, json, reported }) => {
@@ -179,16 +183,18 @@ pub fn finish(outcome: Result<Report, Failure>, as_json: bool) -> Exit {
     exit
 }
 
-/// Prints a line beside the result. A closed standard error must not stop a payment.
+/// Prints a remark on standard error. Write errors are ignored, because a closed standard error
+/// must not stop a payment.
 pub fn say(text: &str) {
     if !IS_QUIET.get() {
-        drop(write_line(&mut crate::logging::Stderr, text));
+        drop(write_line(&mut crate::stderr::Stderr, text));
     }
 }
 
 thread_local!(static IS_QUIET: Cell<bool> = const { Cell::new(false) });
 
-/// Drops what `work` would [`say`]. For steps that involve neither the user's keys nor their money.
+/// Runs `work` and discards everything that it prints with [`say`]. Use it only for steps that
+/// involve neither the user's keys nor their money.
 pub fn quietly<T>(work: impl FnOnce() -> T) -> T {
     let before = IS_QUIET.replace(true);
     let outcome = work();
@@ -215,19 +221,19 @@ pub fn ask(question: &str) -> io::Result<String> {
     io::stdin().read_line(&mut answer).map(|_| answer)
 }
 
-/// Replaces the unfinished line of the terminal at standard error, for reports of progress. An
-/// empty text clears it.
+/// Overwrites the terminal's current line on standard error, to report progress. An empty text
+/// clears the line.
 pub fn overwrite(line: &str) {
     drop(write!(io::stderr(), "\r\x1b[2K{}", one_line(line)));
 }
 
-/// A text that can neither control a terminal nor begin a new line.
+/// Escapes `text` so that it can neither control a terminal nor begin a new line.
 #[must_use]
 pub fn one_line(text: &str) -> String {
     escaped(text).replace('\n', "\\n")
 }
 
-/// A text with one line for each item, whatever the items contain.
+/// Joins the items into a text with exactly one line per item, whatever the items contain.
 #[must_use]
 pub fn lines(items: impl IntoIterator<Item = String>) -> String {
     items.into_iter().map(|item| one_line(&item)).collect::<Vec<_>>().join("\n")
@@ -276,7 +282,7 @@ fn write_line(to: &mut dyn Write, text: &str) -> io::Result<()> {
     to.flush()
 }
 
-/// A time in its two largest units.
+/// Formats a duration in its two largest units, such as `3 min 20 s`.
 pub fn duration(time: Duration) -> String {
     let s = time.as_secs();
     match s {

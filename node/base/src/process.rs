@@ -1,4 +1,5 @@
-//! Shared by all commands that run until they are stopped: threads, file limit, signals, shutdown.
+//! Process setup for commands that run until they are stopped: threads, the file limit, signals and
+//! shutdown.
 
 use crate::output::say;
 use anyhow::Context;
@@ -8,23 +9,26 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 
 /// Wanted limit for open files; the system's hard limit may be lower.
 const OPEN_FILES_WANTED: u64 = 65_536;
-/// Longest regular shutdown.
+/// The time limit for a regular shutdown.
 const STOP: Duration = Duration::from_secs(5);
 /// Extra time before the process is ended by force.
 const LAST_RESORT: Duration = Duration::from_secs(2);
 
-/// Threads of a runtime that shares the machine with a replica's other threads. A second one is
-/// woken for nearly every task of the first, only to look for work.
+/// Returns half the number of cores, rounded up. This is the thread count for a runtime that shares
+/// the machine with a replica's other threads.
+///
+/// More threads would waste CPU time. Nearly every new task of a busy worker wakes an idle worker,
+/// which then only searches for work.
 pub fn half_of_cores() -> usize {
     std::thread::available_parallelism().map_or(1, |cores| cores.get().div_ceil(2))
 }
 
-/// Lowers the priority of this thread and of those that it starts. If the CPU is busy, each gets a
-/// third of another thread's share.
+/// Lowers the priority of this thread and of the threads that it starts. If the CPU is busy, each
+/// of them gets a third of the time that a normal thread gets.
 pub fn lower_priority() {
-    // Applies to this thread alone, on Linux. If the system refuses, the shares are equal. Relative
-    // to the main thread: a thread inherits the priority of the one that starts it, which may be
-    // lowered already.
+    // On Linux, this affects only the calling thread. If the system refuses, all threads keep equal
+    // shares. The new priority is relative to the main thread's, because this thread may have
+    // inherited a priority that is already lowered.
     let main = rustix::process::getpriority_process(Some(rustix::process::getpid()));
     if let Err(error) =
         main.and_then(|main| rustix::process::setpriority_process(None, main.saturating_add(5)))
@@ -43,11 +47,11 @@ pub fn cpu_timed<T>(work: impl FnOnce() -> T) -> (T, Duration) {
     (result, now().unwrap_or_default().saturating_sub(began))
 }
 
-/// Runs `serve` on a new runtime and abandons tasks that are still running afterwards. `workers`:
-/// its threads; by default one for each core.
+/// Runs `serve` on a new runtime, and abandons tasks that are still running afterwards. The runtime
+/// has `workers` threads, by default one for each core.
 ///
 /// # Errors
-/// Those of `serve`, or the runtime cannot start.
+/// `serve` fails, or the runtime cannot start.
 pub fn block_on<T>(
     workers: Option<usize>,
     serve: impl Future<Output = anyhow::Result<T>>,
@@ -63,8 +67,8 @@ pub fn block_on<T>(
     result
 }
 
-/// Raises the limit for open files. A replica needs about 25, so the usual limit of 1,024 ends at
-/// 40 replicas or a few hundred clients.
+/// Raises the limit for open files. A replica needs about 25, so the usual limit of 1,024 allows
+/// only 40 replicas or a few hundred clients.
 pub fn raise_open_files() {
     if let Err(error) = rlimit::increase_nofile_limit(OPEN_FILES_WANTED) {
         tracing::warn!(%error, "cannot raise the limit for open files");
@@ -105,14 +109,14 @@ pub async fn end(stop: impl Future<Output = ()>, interrupts: &mut Interrupts) {
 pub struct Interrupts {
     interrupt: Signal,
     terminate: Signal,
-    /// It is `None` if SIGHUP never stops this process.
+    /// The stream of SIGHUP, or `None` if that signal never stops this process.
     hangup: Option<Signal>,
     /// Whether SIGHUP stops the process only if its terminal is gone.
     is_service: bool,
 }
 
-/// Whether the process ignores SIGHUP, as with `nohup`: listening would undo that. Known only on
-/// Linux.
+/// Whether the process was started with SIGHUP ignored, as under `nohup`. Installing a handler
+/// would undo that. This can be detected only on Linux.
 fn ignores_hangup() -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
@@ -127,8 +131,8 @@ fn has_terminal() -> bool {
 }
 
 impl Interrupts {
-    /// Starts listening for a node of a real network. SIGHUP stops it only if it has lost its
-    /// terminal.
+    /// Installs the signal handlers for a node of a real network. SIGHUP stops such a node only if
+    /// it has lost its terminal.
     ///
     /// # Errors
     /// The system refuses a handler.
@@ -141,7 +145,7 @@ impl Interrupts {
         })
     }
 
-    /// Starts listening for a program in the foreground, which any SIGHUP stops.
+    /// Installs the signal handlers for a program in the foreground, which any SIGHUP stops.
     ///
     /// # Errors
     /// The system refuses a handler.

@@ -14,7 +14,7 @@ const TICKS_PER_S: f64 = 100.0;
 pub struct Process {
     /// User and system time of all threads, in seconds.
     pub cpu_s: Option<f64>,
-    /// The same for ended child processes.
+    /// User and system time of child processes that have ended, in seconds.
     pub children_cpu_s: Option<f64>,
     /// Resident memory, bytes.
     pub resident_bytes: Option<u64>,
@@ -26,8 +26,8 @@ pub struct Process {
     pub max_fds: Option<u64>,
 }
 
-/// A size in the text of `/proc/PID/status` or `/proc/meminfo`. The library's parsers demand fields
-/// that sandboxes such as gVisor leave out.
+/// Reads the size `field` from the text of `/proc/PID/status` or `/proc/meminfo`, in bytes. This is
+/// parsed by hand, because the library's parsers require fields that sandboxes such as gVisor omit.
 #[must_use]
 pub fn size_bytes(text: &str, field: &str) -> Option<u64> {
     let line = text.lines().find_map(|line| line.strip_prefix(field))?;
@@ -35,7 +35,7 @@ pub fn size_bytes(text: &str, field: &str) -> Option<u64> {
 }
 
 impl Process {
-    /// The present values.
+    /// Reads the current values.
     #[must_use]
     pub fn read() -> Process {
         let stat = Stat::from_file("/proc/self/stat").ok();
@@ -46,7 +46,7 @@ impl Process {
                 .map(|stat| (stat.cutime as f64 + stat.cstime as f64) / TICKS_PER_S),
             resident_bytes: size_bytes(&status, "VmRSS:"),
             resident_max_bytes: size_bytes(&status, "VmHWM:"),
-            // Without the descriptor used to read the directory.
+            // Subtract the descriptor that is used to read the directory.
             open_fds: fs::read_dir("/proc/self/fd")
                 .ok()
                 .map(|fds| (fds.count() as u64).saturating_sub(1)),
@@ -55,11 +55,11 @@ impl Process {
     }
 }
 
-/// The CPU seconds of each thread of this process. A label is the first word of the thread's name,
-/// and further threads of that name get a number: `rpc`, `rpc-2`.
+/// Returns the CPU seconds of each thread of this process, by label. A label is the first word of
+/// the thread's name, and further threads of that name get a number: `rpc`, `rpc-2`.
 ///
-/// Pools replace their threads, so a new thread continues the count of one that has ended. That
-/// keeps the labels few, and no count falls.
+/// Thread pools replace their threads, so a new thread takes over the label and count of one that
+/// has ended. That keeps the number of labels small, and no count ever decreases.
 pub fn thread_cpu_s() -> Vec<(String, f64)> {
     static COUNTS: Mutex<ThreadCounts> = Mutex::new(ThreadCounts(BTreeMap::new()));
     // The lock comes first, so that an older reading cannot follow a newer one.
@@ -80,10 +80,10 @@ pub fn thread_cpu_s() -> Vec<(String, f64)> {
 /// A thread's start time and id. The id alone may be used again.
 type Thread = (u64, i32);
 
-/// The ticks of the running threads of each name.
+/// The CPU ticks of each running thread, grouped by thread name.
 type Running = BTreeMap<String, BTreeMap<Thread, u64>>;
 
-/// The counts for each name of threads, in the order of their numbers.
+/// The counters for each thread name. The counter at index 1 has the label `name-2`, and so on.
 #[derive(Default)]
 struct ThreadCounts(BTreeMap<String, Vec<ThreadCount>>);
 
@@ -91,7 +91,7 @@ struct ThreadCount {
     /// The newest thread that has had this label, and its ticks.
     thread: Thread,
     ticks: u64,
-    /// The ticks of those before it.
+    /// The total ticks of the earlier threads that had this label.
     earlier_ticks: u64,
 }
 

@@ -1,5 +1,5 @@
-//! Text that people type, paste or edit. What editors and other tools add to it changes nothing: a
-//! byte order mark at the start of a file, and `0x` before hex digits.
+//! Parses text that people type, paste or edit. It ignores what editors and other tools commonly
+//! add: a byte order mark at the start of a file, and `0x` before hex digits.
 
 /// Why a file is not text that this program reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -7,7 +7,7 @@ pub enum NotText {
     /// It begins with the byte order mark of UTF-16, which Windows PowerShell writes.
     #[error("it is UTF-16 text; save it as UTF-8")]
     Utf16,
-    /// Any other bytes.
+    /// The file is not valid UTF-8 for any other reason.
     #[error("it is not text")]
     Other,
 }
@@ -51,7 +51,8 @@ pub fn may_be_secret(text: &str) -> bool {
     has_key || has_viewing_key || text.split_whitespace().count() >= 6
 }
 
-/// A name or a path for an error, unless it [may be a secret](may_be_secret).
+/// Returns a name or path for use in an error message, or a placeholder if it [may be a
+/// secret](may_be_secret).
 #[must_use]
 pub fn unless_secret(text: &str) -> &str {
     if may_be_secret(text) { "<not shown: it may be a secret>" } else { text }

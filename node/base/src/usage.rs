@@ -5,7 +5,7 @@ use serde::Serialize;
 use std::fmt;
 use std::time::Instant;
 
-/// Measures from one stage to the next.
+/// A running measurement, which times one stage after another.
 #[derive(Debug)]
 pub struct Usage {
     started: Instant,

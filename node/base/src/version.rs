@@ -1,5 +1,5 @@
-//! The versions of files. Readers check the version before anything else, because a later one may
-//! have other fields, and its file must not look damaged.
+//! Checks the format version of files. Readers check the version before anything else, because a
+//! file of a later version may have other fields, and must not be reported as damaged.
 
 use serde::Deserialize;
 use std::path::{Path, PathBuf};
@@ -17,7 +17,7 @@ pub struct Unsupported {
 }
 
 impl Unsupported {
-    /// For the file or directory at `path`.
+    /// Creates the error for the file or directory at `path`.
     #[must_use]
     pub fn new(path: &Path, found: u32, known: u32) -> Unsupported {
         Unsupported { path: path.to_owned(), found, known }
@@ -42,7 +42,7 @@ pub fn check_toml(path: &Path, bytes: &[u8], known: u32) -> Result<(), Unsupport
     check(path, crate::text::decode(bytes).ok().and_then(|text| toml::from_str(text).ok()), known)
 }
 
-/// The same for JSON.
+/// Checks the field `version` of a JSON file. Any other fault is left to the file's parser.
 ///
 /// # Errors
 /// The file names a version other than `known`.

@@ -1,5 +1,5 @@
-//! Explains what common crates do to a module, because the compiler and the engine name only the
-//! symptom.
+//! Advice for common build problems. The compiler and the engine report only a symptom, so this
+//! module names the likely cause, which is usually a dependency that needs a clock or randomness.
 
 use smt_ledger::objects::{MAX_MODULE_BYTES, imports};
 
@@ -13,16 +13,16 @@ const FIND: &str =
 const CLOCK: &str = "the module calls `SystemTime::now` or `Instant::now`, which panic in a \
                      program. Use `now()` instead.";
 
-/// The standard library's panic for that.
+/// The panic message that the standard library links into a module that reads the clock.
 const NO_CLOCK: &[u8] = b"time not implemented on this platform";
 
-/// What will go wrong with a module that a network takes.
+/// Returns warnings about a module that a network would accept, but that may fail when it runs.
 pub(crate) fn warnings(module: &[u8]) -> impl Iterator<Item = &'static str> {
     let has_clock = module.windows(NO_CLOCK.len()).any(|bytes| bytes == NO_CLOCK);
     has_clock.then_some(CLOCK).into_iter()
 }
 
-/// Why a module is refused, with the likely causes.
+/// Returns the text of `refusal`, followed by the likely causes and how to fix them.
 pub(crate) fn refused(module: &[u8], refusal: &str) -> String {
     let mut lines = vec![refusal.to_owned()];
     let foreign: Vec<_> = imports(module).into_iter().filter(|(from, _)| *from != "smt").collect();

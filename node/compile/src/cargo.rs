@@ -1,5 +1,5 @@
-//! Runs cargo for a program, and reads from its messages what it has compiled and what it has
-//! reused.
+//! Runs cargo for a program, and parses its JSON messages to learn which units it compiled and
+//! which it reused. A *unit* is one compiled library, macro crate or build script.
 
 use crate::flags;
 use crate::toolchain::{self, TARGET};
@@ -24,41 +24,42 @@ const PROFILE: [&str; 7] = [
 /// Cargo, set up for one program.
 pub(crate) struct Cargo {
     folder: PathBuf,
-    /// The root of its workspace.
+    /// The root of the program's workspace.
     root: PathBuf,
     flags: Vec<String>,
-    /// Where it compiles: a folder within the project's target folder, which no other use of cargo
-    /// touches.
+    /// The output folder. It is inside the project's target folder, and no other use of cargo
+    /// touches it.
     pub(crate) out: PathBuf,
-    /// Files beside the packages that decide how they are compiled. Most do not exist.
+    /// The configuration files outside the packages that affect how they are compiled. Most of
+    /// these paths do not exist.
     pub(crate) settings: Vec<PathBuf>,
 }
 
-/// One run of cargo. It lists only packages in local folders, because those of a registry or a
-/// commit cannot change.
+/// The result of one run of cargo. It lists only packages in local folders, because packages from a
+/// registry or a git commit cannot change.
 #[derive(Default)]
 pub(crate) struct Run {
-    /// `None` if the run has failed.
+    /// The path of the compiled module, or `None` if the run failed.
     pub(crate) module: Option<PathBuf>,
-    /// Errors and warnings, for people.
+    /// The compiler's errors and warnings, formatted for the user.
     pub(crate) messages: String,
     pub(crate) units: Vec<Unit>,
-    /// The folders of the packages, also of those that do not compile.
+    /// The folders of all local packages, including those that failed to compile.
     pub(crate) packages: BTreeSet<PathBuf>,
 }
 
 /// A library, a macro crate or a build script.
 pub(crate) struct Unit {
-    /// Cargo's id of its package.
+    /// Cargo's id of the unit's package.
     pub(crate) package: String,
     /// The package's folder.
     pub(crate) folder: PathBuf,
-    /// What it is compiled to.
+    /// The file that the unit is compiled to.
     pub(crate) file: PathBuf,
-    /// Cargo has found it compiled already.
+    /// Whether cargo reused the output of an earlier build instead of compiling the unit.
     pub(crate) is_reused: bool,
-    /// The files that the compiler has read for it, and for a build script also the files and
-    /// folders that it depends on.
+    /// The files that the compiler read for this unit. For a build script, this includes the files
+    /// and folders that the script declares as its inputs.
     pub(crate) sources: BTreeSet<PathBuf>,
 }
 
@@ -99,7 +100,7 @@ impl Cargo {
             folder.canonicalize().with_context(|| format!("cannot open {}", folder.display()))?;
         toolchain::check(&folder)?;
         let flags = flags::of(&folder, say)?;
-        let metadata = succeed(Command::new("cargo").current_dir(&folder).args([
+        let metadata = run_for_output(Command::new("cargo").current_dir(&folder).args([
             "metadata",
             "--no-deps",
             "--format-version=1",
@@ -128,7 +129,7 @@ impl Cargo {
         cargo
     }
 
-    /// Compiles the program. That it does not compile is no error here.
+    /// Compiles the program. A compile error is not an `Err`: the returned run then has no module.
     pub(crate) fn build(&self) -> Result<Run> {
         let mut cargo = self.command("rustc");
         cargo.args(["--lib", "--crate-type", "cdylib", "--target", TARGET, "--message-format"]);
@@ -137,7 +138,8 @@ impl Cargo {
         PROFILE.iter().for_each(|setting| {
             _ = cargo.args(["--config", &format!("profile.release.{setting}")])
         });
-        // Each call begins with fresh memory, so a large stack would cost time.
+        // Limit the stack to 64 KiB. Each call of a program starts with newly allocated memory, so
+        // a large stack would make every call slower.
         cargo.args(["--", "-Clink-arg=-zstack-size=65536"]);
         let output = cargo.output().context("cannot run cargo")?;
 
@@ -145,13 +147,14 @@ impl Cargo {
         let lines = output.stdout.split(|byte| *byte == b'\n');
         lines
             .filter_map(|line| serde_json::from_slice(line).ok())
-            .for_each(|notice| run.note(notice));
+            .for_each(|notice| run.record_notice(notice));
         run.messages.push_str(&String::from_utf8_lossy(&output.stderr));
         let out = self.out.canonicalize()?;
         for unit in &mut run.units {
             let read = compiled_from(&unit.file).unwrap_or_else(|| vec![unit.folder.clone()]);
             unit.sources.extend(read.iter().map(|path| self.root.join(path)));
-            // What build scripts generate follows from their own inputs.
+            // Ignore files that build scripts generate, because the scripts' own inputs determine
+            // them.
             unit.sources.retain(|path| !path.starts_with(&self.out) && !path.starts_with(&out));
         }
         if output.status.success() {
@@ -162,12 +165,12 @@ impl Cargo {
         Ok(run)
     }
 
-    /// Deletes all that was compiled from these packages.
+    /// Deletes all build output of `packages`.
     pub(crate) fn clean(&self, packages: &BTreeSet<String>) -> Result<()> {
         let packages = || packages.iter().flat_map(|package| ["--package", package]);
-        // Macros and build scripts are compiled for this machine.
-        succeed(self.command("clean").args(packages()))?;
-        succeed(self.command("clean").args(packages()).args(["--target", TARGET])).map(drop)
+        // Clean both targets, because macros and build scripts are compiled for the host.
+        run_for_output(self.command("clean").args(packages()))?;
+        run_for_output(self.command("clean").args(packages()).args(["--target", TARGET])).map(drop)
     }
 }
 
@@ -177,7 +180,7 @@ impl Run {
         self.units.iter().flat_map(|unit| &unit.sources)
     }
 
-    fn note(&mut self, notice: Notice) {
+    fn record_notice(&mut self, notice: Notice) {
         let is_local = |package: &str| package.starts_with("path+");
         match notice {
             Notice::CompilerArtifact { package_id: package, manifest_path, filenames, fresh }
@@ -225,8 +228,9 @@ impl Run {
     }
 }
 
-/// What a command prints, or else its error.
-fn succeed(cargo: &mut Command) -> Result<Vec<u8>> {
+/// Runs a cargo command and returns its standard output. If the command fails, the error contains
+/// its standard error.
+fn run_for_output(cargo: &mut Command) -> Result<Vec<u8>> {
     let output = cargo.output().ok().with_context(|| toolchain::missing("cargo"))?;
     ensure!(
         output.status.success(),
@@ -240,9 +244,11 @@ fn is_module(file: &Path) -> bool {
     file.extension() == Some("wasm".as_ref())
 }
 
-/// The files that the compiler has read for a unit, relative to the workspace unless they are
-/// outside. We read the compiler's own list, because cargo's resolves links, which can be
-/// redirected later, and does not say which unit has read a file.
+/// Returns the source files that the compiler read to produce `file`. Paths inside the workspace
+/// are relative to its root.
+///
+/// This parses the compiler's own dependency list rather than cargo's. Cargo's list resolves
+/// symbolic links, which can be redirected later, and does not record which unit read a file.
 fn compiled_from(file: &Path) -> Option<Vec<PathBuf>> {
     let (folder, name) = (file.parent()?, file.file_stem()?.to_str()?);
     let list = if folder.ends_with("deps") {
@@ -258,7 +264,7 @@ fn compiled_from(file: &Path) -> Option<Vec<PathBuf>> {
             .map(|entry| entry.path())
             .find(|path| path.extension() == Some("d".as_ref()))?
     };
-    // Rules for `make`, in which a backslash escapes a space.
+    // The list consists of rules for `make`, in which a backslash escapes a space.
     let rules = std::fs::read_to_string(list).ok()?.replace("\\ ", "\0");
     let (_, paths) = rules.lines().next()?.split_once(": ")?;
     Some(paths.split(' ').map(|path| path.replace('\0', " ").into()).collect())

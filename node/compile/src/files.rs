@@ -1,12 +1,14 @@
-//! The source files of a program, as builds and `object dev` look at them.
+//! Lists the source files of a program, for builds and for `object dev`.
 
 use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
-/// The file at a path, or all files below it in the order of their names; none if there is nothing.
-/// Within a folder it leaves out hidden files, editors' backups, the folders of build tools, and
-/// links to folders.
+/// Returns `path` if it is a file, or else all files below it, sorted by name. The list is empty if
+/// the path does not exist.
+///
+/// Inside a folder, the walk skips hidden files, editors' backups, the output folders of build
+/// tools, and symbolic links to folders.
 pub fn walk(path: &Path) -> Vec<PathBuf> {
     if path.is_file() {
         return vec![path.to_owned()];
@@ -27,8 +29,8 @@ pub fn walk(path: &Path) -> Vec<PathBuf> {
     entries.iter().flat_map(|entry| walk(entry)).collect()
 }
 
-/// When a file was last written or moved, in seconds and nanoseconds. Unlike the time of
-/// modification, no tool can set it back.
+/// Returns when a file was last written or moved (its ctime), in seconds and nanoseconds. Unlike
+/// the modification time, this time cannot be set back by a tool.
 pub fn changed_at(file: &Metadata) -> (i64, i64) {
     (file.ctime(), file.ctime_nsec())
 }

@@ -1,8 +1,9 @@
-//! The compiler's flags for a program.
+//! The compiler flags for a program.
 //!
-//! Cargo takes flags from only one source, so ours would replace the user's. Therefore we read the
-//! project's as cargo does, and add ours. Those of the environment and of cargo's home folder do
-//! not count, because a module has to be the same for everybody who compiles its project.
+//! Cargo takes flags from only one source, so passing ours would replace the user's. We therefore
+//! read the project's flags as cargo does, and append ours. Flags from the environment and from
+//! cargo's home folder are ignored, because a project must compile to the same module for
+//! everybody.
 
 use crate::toolchain::{self, TARGET};
 use anyhow::{Context, Result};
@@ -12,7 +13,7 @@ use std::collections::BTreeMap;
 use std::env;
 use std::path::{Path, PathBuf};
 
-/// Where cargo would find flags in the environment.
+/// The environment variables from which cargo would read flags.
 const VARIABLES: [&str; 4] = [
     "RUSTFLAGS",
     "CARGO_ENCODED_RUSTFLAGS",
@@ -40,8 +41,8 @@ enum Flags {
     List(Vec<String>),
 }
 
-/// All flags for the program in a folder, whose path is absolute. A note about those that it
-/// ignores goes to `say`.
+/// Returns all compiler flags for the program in `folder`, which must be an absolute path. If any
+/// of the user's flags are ignored, `say` is called with a note.
 ///
 /// # Errors
 /// The compiler fails, or a configuration cannot be read.
@@ -76,8 +77,8 @@ pub(crate) fn of(folder: &Path, say: fn(&str)) -> Result<Vec<String>> {
         ));
     }
 
-    // Panics name source files. These names must not depend on who compiles, nor on whether Rust's
-    // own sources are installed.
+    // Panic messages contain the paths of source files. Remap these paths, so that the module
+    // depends neither on the user's folders nor on whether Rust's own sources are installed.
     let (sysroot, version) = (ask(&["--print", "sysroot"])?, ask(&["-vV"])?);
     let commit =
         version.lines().find_map(|line| line.strip_prefix("commit-hash: ")).unwrap_or_default();
@@ -86,7 +87,7 @@ pub(crate) fn of(folder: &Path, say: fn(&str)) -> Result<Vec<String>> {
     Ok(flags)
 }
 
-/// The configurations that these folders have.
+/// Reads the cargo configuration file in each of `places`, skipping folders that have none.
 fn read(places: impl IntoIterator<Item = PathBuf>) -> Result<Vec<Config>> {
     let file = |place: PathBuf| {
         ["config", "config.toml"]
@@ -100,8 +101,9 @@ fn read(places: impl IntoIterator<Item = PathBuf>) -> Result<Vec<Config>> {
     places.into_iter().filter_map(file).map(config).collect()
 }
 
-/// Cargo's rule: the flags of all tables `target.…` that match, or else those of `build`. `configs`
-/// begins with the nearest, which has the last word.
+/// Selects flags as cargo does: it uses the flags of all matching `target.…` tables, or the flags
+/// of `build` if there are none. `configs` starts with the file nearest to the program. That file's
+/// flags come last, so they take precedence.
 fn chosen(configs: &[Config], cfgs: &[Cfg]) -> Vec<String> {
     let matches = |platform: &str| {
         platform.parse::<Platform>().is_ok_and(|platform| platform.matches(TARGET, cfgs))

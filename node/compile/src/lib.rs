@@ -1,15 +1,15 @@
 //! Compiles a program to a WebAssembly module, for `smt-node object` and for the tests that need an
 //! example.
 //!
-//! | module | what |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`toolchain`] | whether Rust is installed, and what to install if not |
+//! | [`toolchain`] | checks that Rust is installed, and explains what to install if not |
 //! | `cargo` | runs cargo and reads its messages |
-//! | `flags` | the compiler's flags: the project's, and those that make a build reproducible |
-//! | `record` | what each compiled unit was made of, so that a stale one is never used |
-//! | [`files`] | a program's source files |
+//! | `flags` | combines the project's compiler flags with those for a reproducible build |
+//! | `record` | records the sources of each compiled unit, so that a stale one is never used |
+//! | [`files`] | lists a program's source files |
 //! | `metering` | rewrites the module so that skipped code costs no fuel |
-//! | `advice` | what a network will refuse, and what to do about it |
+//! | `advice` | explains why a network would refuse a module, and how to fix it |
 
 mod advice;
 mod cargo;
@@ -27,32 +27,32 @@ use std::collections::BTreeSet;
 use std::io::{IsTerminal as _, Write as _};
 use std::path::{Path, PathBuf};
 
-/// Why there is no module.
+/// The reason why a build produced no usable module.
 #[derive(Debug, thiserror::Error)]
 #[error("{text}")]
 pub struct Failure {
-    /// `build` if the program cannot be compiled, or else the kind of error with which a network
-    /// would refuse its module.
+    /// The kind of error: `build` if the program does not compile, or else the kind with which a
+    /// network would refuse the module.
     pub kind: String,
-    /// What is wrong and what to do about it, for people.
+    /// A message for the user that explains the problem and how to fix it.
     pub text: String,
 }
 
-/// What builds leave behind, whether or not they succeed.
+/// Information that accumulates over successive builds of a program, whether or not they succeed.
 #[derive(Default)]
 pub struct Trace {
-    /// The files and folders that any of them has depended on, because one that fails names only
-    /// some. Some may not exist.
+    /// The files and folders that any build so far has depended on. They accumulate because a
+    /// failed build reports only some of its inputs. Some of the paths may not exist.
     pub inputs: BTreeSet<PathBuf>,
-    /// The compiler's messages if the last one has not compiled, without colours.
+    /// The compiler's messages, without colours, if the last build failed to compile.
     pub errors: String,
 }
 
-/// Returns the module of the program in `folder` and its description, and updates `trace`. The
-/// compiler's messages go to standard error, and our own notes and warnings to `say`.
+/// Compiles the program in `folder`, updates `trace`, and returns the module with its description.
+/// The compiler's messages go to standard error, and our own notes and warnings to `say`.
 ///
-/// The module is always made of the sources that the folder has now. Equal sources give equal
-/// modules in any folder, as long as the compiler is the same.
+/// The module is always built from the folder's current sources. With the same compiler, equal
+/// sources give equal modules in any folder.
 ///
 /// # Errors
 /// Rust is missing, the program does not compile, or a network would refuse its module.
@@ -87,8 +87,9 @@ fn compile(folder: &Path, Trace { inputs, errors }: &mut Trace, say: fn(&str)) -
         say(&format!("Compiling {} …", folder.display()));
     }
     let cargo = Cargo::new(folder, say)?;
-    // Other builds wait until the module has been read, because it has the same path in all
-    // checkouts.
+    // Taking the record locks the target folder, and we keep the lock until we have read the
+    // module. All checkouts that share the folder write their module to the same path, so another
+    // build could otherwise overwrite ours.
     let mut record = Record::take(&cargo.out)?;
     let run = without_stale_units(&cargo, &mut record)?;
     inputs.extend(cargo.settings.iter().chain(run.sources()).cloned());
@@ -100,7 +101,8 @@ fn compile(folder: &Path, Trace { inputs, errors }: &mut Trace, say: fn(&str)) -
     record.keep(&run, &cargo.settings)?;
 
     toolchain::check_linker(&run.messages)?;
-    // They are about the user's own sources, and keep their colours.
+    // Print the compiler's messages with their colours, because they are about the user's own
+    // sources.
     drop(std::io::stderr().write_all(run.messages.as_bytes()));
     if run.module.is_none() {
         *errors = anstream::adapter::strip_str(&run.messages).to_string();
@@ -116,8 +118,10 @@ fn compile(folder: &Path, Trace { inputs, errors }: &mut Trace, say: fn(&str)) -
     std::fs::read(module).with_context(|| format!("cannot read {}", module.display()))
 }
 
-/// Runs cargo until it reuses nothing that was compiled from other sources. A stale unit can also
-/// be why a run fails.
+/// Runs cargo until it reuses no stale unit. A unit, such as a library, is stale if it was compiled
+/// from other sources than the current ones. After each run, the packages of stale units are
+/// cleaned, so that the next run recompiles them. Failed runs are checked too, because a stale unit
+/// can be the cause of the failure.
 fn without_stale_units(cargo: &Cargo, record: &mut Record) -> Result<Run> {
     let mut cleaned = BTreeSet::new();
     loop {

@@ -1,11 +1,12 @@
-//! Rewrites a module so that it does not pay for the code that it skips.
+//! Rewrites a module so that it does not pay fuel for the code that it skips.
 //!
-//! The engine takes the fuel for the whole body of a function, `loop` or `if` when it enters it.
-//! But compilers turn Rust's `if` and `match` into plain blocks and branches. So each long
-//! *stretch* of code that a branch can skip is wrapped in a `loop` that never repeats.
+//! The WebAssembly engine charges the fuel for the whole body of a function, `loop` or `if` on
+//! entry. But compilers turn Rust's `if` and `match` into plain blocks and branches, so arms that
+//! never run are charged too. A *stretch* is a long run of instructions that a branch can skip. We
+//! wrap each stretch in a `loop` that never repeats, so that it is charged only when it is reached.
 //!
-//! The result is an ordinary module. Networks know nothing of this step, so their bound on the time
-//! for a unit of fuel does not depend on it.
+//! The result is an ordinary module, which a network meters like any other. So the network's bound
+//! on the time that a unit of fuel can take does not depend on this step being correct.
 
 use anyhow::{Context as _, Result};
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,13 +16,14 @@ use wasmparser::{
     ValidatorResources,
 };
 
-/// Fewest instructions of a stretch. Its `loop` costs 3 bytes and 3 units of fuel.
+/// The minimum length of a stretch, in instructions. Wrapping one in a `loop` costs 3 bytes and 3
+/// units of fuel.
 const STRETCH_MIN: usize = 16;
 
-/// The module with its stretches wrapped.
+/// Returns a copy of `module` in which each stretch is wrapped in a `loop`.
 ///
 /// # Errors
-/// If it is not valid.
+/// The module is not valid.
 pub(crate) fn refine(module: &[u8]) -> Result<Vec<u8>> {
     let (mut validator, mut code, mut sections) =
         (Validator::new(), CodeSection::new(), Vec::new());
@@ -49,7 +51,8 @@ pub(crate) fn refine(module: &[u8]) -> Result<Vec<u8>> {
     Ok(refined.finish())
 }
 
-/// A place in a block where it has no operands, so that a stretch can begin or end there.
+/// A position where the current block has no operands on the stack, so that a stretch can begin or
+/// end there.
 #[derive(Clone, Copy, Default)]
 struct Gap {
     offset: usize,
@@ -58,18 +61,20 @@ struct Gap {
     is_unreachable: bool,
 }
 
-/// What has been read of a block, of an arm of an `if`, or of the function.
+/// The state of the scan of one block, one arm of an `if`, or the function's body.
 #[derive(Default)]
 struct Block {
-    /// The engine takes its fuel together with that of the block around it.
+    /// Whether this is a plain `block`, which the engine charges together with the enclosing block.
     is_plain: bool,
-    /// The instructions that are paid for on entering it.
+    /// The number of instructions that are charged on entering the block.
     weight: usize,
-    /// How many blocks its farthest branch leaves, counting this one.
+    /// How many nested blocks the farthest-jumping branch in this block exits, counting this block.
+    /// It is 0 if no branch leaves this block.
     reach: u32,
     /// Whether a branch since the last gap can skip what follows.
     has_branched: bool,
-    /// The first gap after each such branch.
+    /// The first gap after each branch that can skip the rest of the block. A stretch may start at
+    /// any of them.
     starts: Vec<Gap>,
     last: Gap,
 }
@@ -126,8 +131,12 @@ impl Stretches {
         Ok(stretches)
     }
 
-    /// Chooses a block's stretches from its end, so that no branch skips more than [`STRETCH_MIN`]
-    /// instructions of its own stretch. Returns the weight that is left.
+    /// Chooses the stretches of `block`, and returns the number of instructions that are still
+    /// charged on entering the block.
+    ///
+    /// It works backwards from the block's end, and starts a stretch after a branch as soon as the
+    /// code behind that branch is long enough. So a branch inside a stretch skips at most
+    /// [`STRETCH_MIN`] instructions that were already paid for.
     fn choose(&mut self, block: &Block) -> usize {
         let (mut end, mut left) = (block.last, block.weight);
         for start in block.starts.iter().rev() {
@@ -141,13 +150,14 @@ impl Stretches {
         left
     }
 
-    /// The body with a `loop` around each stretch.
+    /// Returns the function's body with a `loop` around each stretch.
     fn wrap(&self, module: &[u8], body: &FunctionBody<'_>) -> Result<Vec<u8>> {
         let bytes =
             |range| module.get::<std::ops::Range<usize>>(range).context("a function is cut off");
         let mut operators = body.get_operators_reader()?;
         let mut code = bytes(body.range().start..operators.original_position())?.to_vec();
-        // For each open block, whether the original has it.
+        // One entry for each open block: `true` for an original block, `false` for an inserted
+        // loop.
         let mut labels = vec![true];
         while !operators.eof() {
             let (operator, offset) = operators.read_with_offset()?;
@@ -155,7 +165,8 @@ impl Stretches {
                 labels.pop();
                 Instruction::End.encode(&mut code);
                 if end.is_unreachable {
-                    // Otherwise the block would lack its result.
+                    // The code after the loop must stay unreachable, or the enclosing block would
+                    // lack its result and fail validation.
                     Instruction::Unreachable.encode(&mut code);
                 }
             }
@@ -181,7 +192,7 @@ fn opens_block(operator: &Operator<'_>) -> bool {
     matches!(operator, Operator::Block { .. } | Operator::Loop { .. } | Operator::If { .. })
 }
 
-/// How many blocks an instruction can leave.
+/// Returns the largest number of enclosing blocks that `operator` can exit.
 fn reach(operator: &Operator<'_>) -> u32 {
     match operator {
         Operator::Br { relative_depth } | Operator::BrIf { relative_depth } => {
@@ -195,7 +206,8 @@ fn reach(operator: &Operator<'_>) -> u32 {
     }
 }
 
-/// A branch to the same blocks as before, past the new ones. `None` for other instructions.
+/// Adjusts the label depths of a branch for the inserted loops, so that it still targets the same
+/// blocks. Returns `None` if `operator` is not a branch.
 fn renumbered(operator: &Operator<'_>, labels: &[bool]) -> Result<Option<Instruction<'static>>> {
     let label = |old: u32| {
         let mut originals =

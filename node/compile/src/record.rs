@@ -1,8 +1,10 @@
-//! What each compiled unit in a target folder was made of.
+//! Records which sources each compiled unit (a library, macro crate or build script) in a target
+//! folder was built from.
 //!
-//! Cargo reuses a unit unless one of its sources is newer. So it misses an older file that was
-//! moved into place, and it takes the units of another checkout that shares the target folder. We
-//! record the hashes of the sources, and let cargo reuse a unit only if they are still the same.
+//! Cargo reuses a unit unless one of its sources is newer than the output. It therefore misses an
+//! older file that was moved into place, and it reuses the units of another checkout that shares
+//! the target folder. We record the hashes of the sources, and let cargo reuse a unit only if they
+//! are unchanged.
 //!
 //! A unit without an entry counts as stale. The record's file is empty while cargo runs, so a build
 //! that is killed leaves no wrong entry.
@@ -15,22 +17,25 @@ use std::fs::File;
 use std::io::{Read as _, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 
-/// Hashes of files and folders. A path within the unit's package is relative to it.
+/// The hashes of a unit's source files and folders, by path. Paths inside the unit's package are
+/// relative to the package.
 type Hashes = BTreeMap<PathBuf, String>;
 
-/// The record of a target folder. No other build uses the folder until it is dropped.
+/// The record of a target folder. It holds a lock that keeps other builds out of the folder until
+/// the record is dropped.
 pub(crate) struct Record {
     file: File,
-    /// By the unit's file.
+    /// The source hashes of each unit, by the unit's output file.
     units: BTreeMap<PathBuf, Hashes>,
     /// The units that cargo has compiled since the record was taken.
     compiled: BTreeSet<PathBuf>,
-    /// When it was taken, by the clock that dates files.
+    /// The time at which the record was taken, read from the file system's clock.
     since: (i64, i64),
 }
 
 impl Record {
-    /// Waits for other builds in the target folder, and takes the entries out of its file.
+    /// Locks the target folder `out`, waiting for other builds, then reads the record and empties
+    /// its file.
     pub(crate) fn take(out: &Path) -> Result<Record> {
         let path = out.join("sources.json");
         let take = || {
@@ -50,7 +55,8 @@ impl Record {
         take().with_context(|| format!("cannot use {}", path.display()))
     }
 
-    /// The packages of which a run has reused a unit that may be made of other sources.
+    /// Returns the packages for which `run` reused a unit that may have been built from different
+    /// sources.
     pub(crate) fn stale(&mut self, run: &Run) -> BTreeSet<String> {
         for unit in run.units.iter().filter(|unit| !unit.is_reused) {
             self.units.remove(&unit.file);
@@ -65,16 +71,17 @@ impl Record {
         run.units.iter().filter(|unit| !is_current(unit)).map(|unit| unit.package.clone()).collect()
     }
 
-    /// Writes the record back, with the units of the last run if that has succeeded. `settings`:
-    /// further files that the module depends on.
+    /// Writes the record back to its file. If `run` succeeded, the units that were compiled are
+    /// added first. `settings` lists further files that the module depends on.
     pub(crate) fn keep(&mut self, run: &Run, settings: &[PathBuf]) -> Result<()> {
         for unit in run
             .units
             .iter()
             .filter(|unit| run.module.is_some() && self.compiled.contains(&unit.file))
         {
-            // The module stands for the whole build, because cargo gives it the same path whatever
-            // it was linked with.
+            // For the final module, record the sources of the whole build and not only its own.
+            // Cargo writes the module to the same path whichever dependencies it was linked with,
+            // so a changed dependency must make the module stale.
             let is_module = run.module.as_ref() == Some(&unit.file);
             let sources: Vec<_> =
                 if is_module { run.sources().collect() } else { unit.sources.iter().collect() };
@@ -86,7 +93,8 @@ impl Record {
                 .chain(settings.iter().filter(|_| is_module));
             let paths = paths.map(|path| path.strip_prefix(&unit.folder).unwrap_or(path));
             let hashes = paths.map(|path| (path.to_owned(), hash(&unit.folder, path))).collect();
-            // The compiler may have read such a file before it changed.
+            // Do not record a unit if one of its sources changed during the build, because the
+            // compiler may have read the old contents.
             let has_changed =
                 |file: PathBuf| file.metadata().is_ok_and(|data| changed_at(&data) >= self.since);
             if !sources.iter().flat_map(|source| walk(source)).any(has_changed) {
@@ -100,11 +108,13 @@ impl Record {
     }
 }
 
-/// The hash of a file, of all files in a folder, or of the absence of both.
+/// Hashes the file at `path`, or all files below it if it is a folder. A missing path has a hash
+/// too.
 fn hash(package: &Path, path: &Path) -> String {
     let mut hasher = blake3::Hasher::new();
     if path.is_absolute() {
-        // In another checkout, the package may reach another file by the same relative path.
+        // The source is outside the package, so include the package's location. In another
+        // checkout, the same relative path could lead to a different file.
         hasher.update(package.as_os_str().as_encoded_bytes());
     }
     let top = package.join(path);

@@ -1,16 +1,16 @@
-//! Asks the Rust compiler about itself, and says what to install if it cannot compile programs.
+//! Checks that the installed Rust can compile programs, and explains what to install if it cannot.
 
 use anyhow::{Context, Result, ensure};
 use std::path::Path;
 use std::process::Command;
 
-/// What programs are compiled for.
+/// The target that programs are compiled for.
 pub const TARGET: &str = "wasm32-unknown-unknown";
 
 /// The oldest Rust that compiles the SDK.
 const OLDEST: &str = env!("CARGO_PKG_RUST_VERSION");
 
-/// For a machine on which `tool`, a part of Rust, does not start.
+/// Returns the error message for a machine on which `tool`, a part of Rust, cannot be started.
 pub fn missing(tool: &str) -> String {
     format!("cannot run {tool}; {}", how_to_install())
 }
@@ -22,8 +22,8 @@ fn how_to_install() -> String {
     )
 }
 
-/// What the compiler prints for these arguments. The folder matters, because rustup chooses the
-/// compiler by it.
+/// Runs `rustc` with the arguments in `question` and returns its output. It runs in `folder`,
+/// because rustup chooses the toolchain by the working directory.
 pub(crate) fn ask(folder: &Path, question: &[&str]) -> Result<String> {
     let rustc = std::env::var("RUSTC").unwrap_or_else(|_| "rustc".to_owned());
     let output = Command::new(&rustc).current_dir(folder).args(question).output().ok();
@@ -35,7 +35,7 @@ pub(crate) fn ask(folder: &Path, question: &[&str]) -> Result<String> {
 /// Checks that the compiler is new enough, and has the standard library for WebAssembly.
 ///
 /// # Errors
-/// It is not, and the message says what to install.
+/// Either check fails. The message explains what to install.
 pub fn check(folder: &Path) -> Result<()> {
     let answer = ask(folder, &["--version"])?;
     let version = answer.split(' ').nth(1).unwrap_or_default();
@@ -49,8 +49,8 @@ pub fn check(folder: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Fails if the compiler's messages show that it has no linker. It needs one for the SDK's macros,
-/// which run on this machine.
+/// Fails if the compiler's messages report a missing linker. Rust needs a linker for the SDK's
+/// macros, which run on the host.
 pub(crate) fn check_linker(messages: &str) -> Result<()> {
     ensure!(
         !messages.contains("linker `cc` not found"),
@@ -59,7 +59,7 @@ pub(crate) fn check_linker(messages: &str) -> Result<()> {
     Ok(())
 }
 
-/// The first two numbers of a version.
+/// Parses the major and minor numbers of a version.
 fn release(version: &str) -> Option<(u32, u32)> {
     let mut numbers = version.split('.').map_while(|number| number.parse().ok());
     numbers.next().zip(numbers.next())

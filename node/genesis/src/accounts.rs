@@ -1,19 +1,23 @@
-//! Load accounts: funded accounts of a development network for load tests. They are derived from
-//! the network's seed, so the load generator only needs to know their number.
+//! Derives *load accounts*, the funded accounts that a development network has for load tests. They
+//! are derived from the network's seed, so the load generator only needs to know their number.
 //!
-//! Index `i` defines one stream of keys for all shards. A shard's account is the first key of the
-//! stream whose address belongs to the shard. Searching the stream once for all n shards takes n ·
-//! (1 + 1/2 + … + 1/n) keys; searching it for each shard would take n².
+//! An account's shard follows from its address, so a key for a given shard has to be found by
+//! trial. Each account index defines one sequence of candidate keys, which all shards share. A
+//! shard's account is the first candidate whose address belongs to that shard.
+//!
+//! One pass over the sequence finds the accounts of all n shards after about n · (1 + 1/2 + … +
+//! 1/n) keys. A separate search for each shard would take n².
 
 use crate::keys::development_seed;
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, ShardAddress};
 
-/// Number of streams between two progress reports.
+/// The number of account indices between two progress reports.
 const CHUNK: u32 = 4096;
 
-/// Load account `index` of `shard`. Anybody who knows the seed can derive its key.
+/// Derives the key of the load account number `index` in `shard`. Anybody who knows the seed can do
+/// the same.
 ///
 /// Takes about 3^h keys of some 15 µs each, where h is the shard's level.
 #[must_use]
@@ -29,8 +33,8 @@ pub fn load_account(seed: u64, shard: ShardAddress, index: u32) -> SecretKey {
     }
 }
 
-/// Load account `index` of each shard of `level`, in shard order: as [`load_account`], with one
-/// search.
+/// Derives the key of the load account number `index` in every shard of `level`, in shard order.
+/// The keys are those of [`load_account`], but are found in a single search.
 #[must_use]
 pub fn load_accounts(seed: u64, level: u8, index: u32) -> Vec<SecretKey> {
     let keys = (0..u32::MAX).map(|attempt| candidate(seed, index, attempt));
@@ -41,8 +45,8 @@ fn candidate(seed: u64, index: u32, attempt: u32) -> SecretKey {
     SecretKey::from_seed(development_seed(seed, "load account", &(index, attempt)))
 }
 
-/// Addresses of the first `count` load accounts of all shards of `level`, computed on all cores.
-/// `progress` gets the number of streams done.
+/// Computes the addresses of the first `count` load accounts in every shard of `level`, using all
+/// cores. `progress` is called with the number of indices done.
 pub(crate) fn addresses(
     seed: u64,
     level: u8,

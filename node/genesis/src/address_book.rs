@@ -3,6 +3,9 @@
 //! It has no secrets and need not be trusted: peers prove their identity, and the genesis has the
 //! committee's keys. It has one entry per replica. In a founded network, an entry also names the
 //! replica's operator and key file, for people to read.
+//!
+//! Operators' names are here instead of in the genesis, because seats change hands and no rule
+//! depends on a name.
 
 use crate::Name;
 use serde::{Deserialize, Serialize};
@@ -19,10 +22,11 @@ use std::{fmt, io};
 /// Version of the format.
 const VERSION: u32 = 1;
 
-/// Longest address book, bytes. An entry takes about 200.
+/// The largest address book, in bytes. An entry takes about 200.
 const BYTES_MAX: usize = 256 << 20;
 
-/// Where peers reach a replica, as people write it: `MACHINE:PORT`. The next port is for JSON-RPC.
+/// A replica's address for peers, in the human-readable form `MACHINE:PORT`. The replica serves
+/// JSON-RPC on the next higher port.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Host {
     /// An IP address in its usual form, or a host name in lowercase.
@@ -39,7 +43,7 @@ impl Host {
         if !(1..u16::MAX).contains(&port) {
             return Err("the port must be 1 to 65534, because a replica also takes the next one");
         }
-        // A last part of digits is a mistyped IP address.
+        // A name whose last label is a number is a mistyped IP address.
         let is_name = is_host(machine)
             && machine.len() <= 253
             && !machine.rsplit('.').take(1).any(|last| last.parse::<u32>().is_ok());
@@ -79,7 +83,7 @@ impl Host {
     #[must_use]
     pub fn multiaddr(&self) -> Multiaddr {
         let family = self.ip().map_or("dns", |ip| if ip.is_ipv4() { "ip4" } else { "ip6" });
-        // `new` has checked all parts.
+        // Parsing cannot fail, because `new` has validated the machine and the port.
         format!("/{family}/{}/tcp/{}", self.machine, self.port)
             .parse()
             .unwrap_or_else(|_| Multiaddr::empty())
@@ -119,7 +123,7 @@ impl fmt::Display for Host {
     }
 }
 
-/// Who got a seat when the network was founded.
+/// The operator who was assigned a seat when the network was founded.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Holder {
     /// The operator.
@@ -128,7 +132,7 @@ pub struct Holder {
     pub keys: String,
 }
 
-/// A replica's entry.
+/// A replica's entry in the address book.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Place {
     /// Its peer id.
@@ -164,7 +168,7 @@ pub struct AddressBook {
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum BookError {
-    /// The filter is invalid.
+    /// The file cannot be read.
     #[error("cannot read the address book {}", file.display())]
     Read {
         /// The file.
@@ -173,7 +177,7 @@ pub enum BookError {
         #[source]
         source: io::Error,
     },
-    /// Its content is invalid.
+    /// The file's content is invalid.
     #[error("{} is no address book: {detail}", file.display())]
     Malformed {
         /// The file.
@@ -181,13 +185,13 @@ pub enum BookError {
         /// What is wrong.
         detail: String,
     },
-    /// It has a version that this release cannot read.
+    /// The file has a format version that this release cannot read.
     #[error(transparent)]
     Version(#[from] smt_base::version::Unsupported),
-    /// It lacks a replica of the genesis.
+    /// The book lacks a replica that is in the genesis.
     #[error("the address book has no replica {0}, which is in the genesis")]
     Missing(NodeId),
-    /// It has a replica that is not in the genesis.
+    /// The book lists a replica that is not in the genesis.
     #[error("the address book has replica {0}, which is not in the genesis")]
     Stranger(NodeId),
 }

@@ -19,11 +19,12 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Longest description, bytes. It has room for fewer accounts than a genesis.
+/// The largest description file, in bytes. A file of this size cannot list more accounts than a
+/// genesis can hold.
 const BYTES_MAX: usize = 64 << 20;
 
-/// Replicas per shard unless the description names a number: the smallest committee that survives a
-/// dishonest member.
+/// The default number of replicas per shard. Four is the smallest committee that tolerates a
+/// Byzantine member.
 const REPLICAS_DEFAULT: u8 = 4;
 
 /// A description with the files that it names.
@@ -31,13 +32,13 @@ const REPLICAS_DEFAULT: u8 = 4;
 pub struct Description {
     /// The network's name.
     pub name: Name,
-    /// A test network or one of value.
+    /// Whether this is a test network or a *network of value*, whose money is real.
     pub kind: NetworkKind,
-    /// There are 3^level shards.
+    /// The depth of the shard hierarchy. The network has 3^level shards.
     pub level: u8,
     /// Replicas per shard.
     pub replicas: u8,
-    /// Length of an epoch, milliseconds.
+    /// The length of an epoch, in milliseconds.
     pub epoch_ms: u32,
     /// The operators with their files, ordered by name.
     pub operators: Vec<(Operator, PathBuf)>,
@@ -47,18 +48,19 @@ pub struct Description {
     pub accounts: BTreeMap<Address, Amount>,
     /// The faucet's account.
     pub faucet: Option<Address>,
-    /// One for each shard, in shard order. Without them, fees are burned.
+    /// The accounts that collect fees, one per shard, in shard order. If there are none, fees are
+    /// burned.
     pub fee_accounts: Option<Vec<Address>>,
     /// Limits and prices.
     pub limits: Wanted,
     /// Whether the network is open or closed.
     pub access: Access,
-    /// The name and decimals of its money.
+    /// The name and decimals of the network's currency.
     pub currency: Option<Currency>,
-    /// Its shielded pool.
+    /// The network's shielded pool, if it has one.
     pub pool: Option<Box<NamedPool>>,
-    /// If it continues an old network: the genesis hash of that one, and what the operators have
-    /// decided about its end.
+    /// For a restart, the genesis hash of the old network and the operators' choices for its last
+    /// cut.
     pub restart: Option<(Digest, Choices)>,
 }
 
@@ -66,10 +68,10 @@ pub struct Description {
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum DescriptionError {
-    /// It cannot be read, or the verifying key that it names.
+    /// The description, or a verifying key that it names, cannot be read.
     #[error("cannot read the {0} {file}", file = .1.display())]
     Read(&'static str, PathBuf, #[source] io::Error),
-    /// Its content is invalid.
+    /// A file's content is invalid.
     #[error("{file}: {1}", file = .0.display())]
     Invalid(PathBuf, String),
     /// An operator file is refused.
@@ -162,7 +164,8 @@ impl Description {
 impl File {
     fn parse(bytes: &[u8]) -> Result<File, String> {
         let text = decode(bytes).map_err(|error| error.to_string())?;
-        // Not the whole error, which quotes the line: the file may be a key file by mistake.
+        // Report only the line number and the message. The full error quotes the line, which would
+        // leak a secret if a key file was passed by mistake.
         toml::from_str(text).map_err(|error: toml::de::Error| {
             let before = error
                 .span()
@@ -175,7 +178,8 @@ impl File {
         })
     }
 
-    /// Everything but the other files.
+    /// Validates the description's own fields. The caller fills in what comes from the files that
+    /// it names.
     fn check(&self) -> Result<Description, String> {
         let kind = self.kind.parse().ok().filter(|kind| *kind != NetworkKind::Development).ok_or(
             "kind must be \"test\" or \"value\"; a development network comes from `smt-node \
@@ -191,7 +195,8 @@ impl File {
                 self.operators.len()
             ));
         }
-        // Errors and warnings repeat these names, and the description comes from somebody else.
+        // Reject control characters in file names, because errors and warnings print these names
+        // and the description comes from somebody else.
         let is_plain = |name: &PathBuf| !name.to_string_lossy().contains(char::is_control);
         let keys =
             [&self.verifying_key, &self.join_verifying_key, &self.pool_key].into_iter().flatten();
@@ -305,8 +310,8 @@ impl Restart {
         };
         let headers =
             self.headers.iter().map(|text| digest("headers", text)).collect::<Result<_, _>>()?;
-        // Only keys can bear a loss. An object's program keeps books of its own, which have to stay
-        // true.
+        // Only a key's balance may be adjusted. An object's program keeps its own books, which must
+        // continue to match its balance.
         let adjustment = |(text, amount): (&String, &i64)| {
             Ok::<_, String>((address("restart.adjustments", text, kind)?, *amount))
         };
@@ -345,10 +350,11 @@ impl Limits {
     }
 }
 
-/// The address of a key on a network of this kind.
+/// Parses the address of a key on a network of this kind.
 ///
 /// # Errors
-/// What is wrong with it. A text that is no address may be a secret, so it is not repeated.
+/// A description of the problem. It does not quote `text`, because a string that is not an address
+/// may be a secret.
 pub fn key_address(text: &str, kind: NetworkKind) -> Result<Address, String> {
     let (hrp, address) = Address::parse(text).map_err(|error| match error {
         AddressError::Prefix => {

@@ -1,7 +1,7 @@
-//! From a description to a genesis and an address book.
+//! Builds a genesis and an address book from a network's description.
 //!
-//! The result depends on nothing but the content of public files: not on their names or order, the
-//! time or the machine. So every operator can repeat the step and compare the genesis hash.
+//! The result depends only on the content of public files, and not on their names or order, the
+//! time or the machine. So every operator can repeat this step and compare the genesis hash.
 
 use crate::address_book::{AddressBook, Holder, Place};
 use crate::description::Description;
@@ -22,24 +22,24 @@ pub struct Founded {
     pub genesis: Genesis,
     /// Its address book, with the genesis hash and the operator of each seat.
     pub book: AddressBook,
-    /// The start state of each shard, if it continues an old network.
+    /// The start state of each shard if the network continues an old one, and otherwise empty.
     pub starts: Vec<Contents>,
 }
 
-/// Why a description makes no network.
+/// Why no network can be built from a description.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum FoundingError {
-    /// Two replicas or operators share what each needs for itself.
+    /// Two replicas or operators use the same key, peer id, port or name.
     #[error("{what} is used twice: by {first} and by {second}. {remedy}")]
     Twice {
-        /// What they share.
+        /// The value that is used twice.
         what: String,
-        /// One of them.
+        /// Its first user.
         first: String,
-        /// The other.
+        /// Its second user.
         second: String,
-        /// What to do.
+        /// Advice on how to resolve the conflict.
         remedy: &'static str,
     },
     /// The operators offer too few replicas.
@@ -48,11 +48,11 @@ pub enum FoundingError {
          shard needs {replicas}: add operators, or ask for more --seats"
     )]
     TooFew {
-        /// Seats of all shards.
+        /// The total number of seats in all shards.
         seats: usize,
-        /// Replicas of all operators.
+        /// The total number of replicas that the operators offer.
         offered: usize,
-        /// Seats of one shard.
+        /// The number of seats per shard.
         replicas: u8,
     },
     /// The genesis is invalid.
@@ -71,7 +71,8 @@ pub fn found(description: &Description) -> Result<Founded, FoundingError> {
     found_after(description, None)
 }
 
-/// The same for a network that continues an old one after its last cut, if one is given.
+/// Builds the network of a description. If `old` is given, the new network continues the old one
+/// from that last cut.
 ///
 /// # Errors
 /// [`FoundingError`].
@@ -95,7 +96,7 @@ pub fn found_after(
         let (operator, _) = operators.get(operator).expect("seats are dealt to these operators");
         let Offer { host, peer, keys } =
             operator.offers().get(index).expect("seats are dealt to offered replicas");
-        // Only the operator decides to open an endpoint to others.
+        // Bind the RPC endpoint to localhost, because only the operator may decide to expose it.
         let rpc = SocketAddr::new(Ipv4Addr::LOCALHOST.into(), host.rpc_port());
         places.insert(node, Place { peer: *peer, addr: host.multiaddr(), rpc });
         holders.insert(
@@ -107,7 +108,7 @@ pub fn found_after(
     let committees = Bounded::truncated(committees.into_values().map(Bounded::truncated).collect());
     let accounts = Bounded::truncated(description.accounts.clone().into_iter().collect());
     let bare = Genesis::development(NetworkId(0), *level, committees, accounts);
-    // A sum that does not fit is refused later.
+    // If the supply overflows, `network_of` refuses the genesis below.
     let supply = old.map_or(&bare, LastCut::old_genesis).supply().unwrap_or(Amount(u64::MAX));
     let genesis = with_terms(bare, description, supply);
     let (mut genesis, starts) = match old {
@@ -123,7 +124,8 @@ pub fn found_after(
     })
 }
 
-/// Adds all that the description says beside committees and balances.
+/// Copies the description's remaining settings into a genesis that so far has only committees and
+/// balances.
 fn with_terms(genesis: Genesis, description: &Description, supply: Amount) -> Genesis {
     let genesis = genesis.with_limits(description.limits.limits(supply, false));
     Genesis {
@@ -146,9 +148,12 @@ fn with_terms(genesis: Genesis, description: &Description, supply: Amount) -> Ge
     }
 }
 
-/// Signatures name a network by its number, so different descriptions should get different ones.
-/// Through it, the genesis hash also changes with the names and addresses, which the genesis does
-/// not contain.
+/// Derives the network's number from its description. If the network is a restart, the numbers of
+/// the earlier networks that it continues are skipped.
+///
+/// Signatures identify a network by its number, so different descriptions should get different
+/// numbers. The number also makes the genesis hash depend on the operators' names and addresses,
+/// which the genesis itself does not contain.
 fn number(description: &Description, unnumbered: &Genesis) -> NetworkId {
     let operators: Vec<_> =
         description.operators.iter().map(|(operator, _)| operator.digest()).collect();

@@ -4,6 +4,9 @@
 //! The file is TOML with hex seeds. Only the owner may read it (mode 0600). It is not encrypted: a
 //! replica starts unattended, so a passphrase would have to be stored beside it. The three seeds
 //! are independent, so losing one key does not compromise the others.
+//!
+//! An operator's key file names no seat. The keys exist before the seats are dealt, so founding
+//! takes only one message from each operator.
 
 use crate::keys::{ReplicaSecrets, ReplicaSeeds};
 use serde::Deserialize;
@@ -19,19 +22,19 @@ use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 /// Version of the format.
 const VERSION: u32 = 1;
 
-/// Longest key file, bytes.
+/// The largest key file, in bytes.
 const BYTES_MAX: usize = 4096;
 
 /// A replica's secrets.
 #[derive(Clone)]
 pub struct KeyFile {
-    /// The replica. An operator's first keys are older than the genesis, which gives them their
-    /// seat.
+    /// The seat that the keys belong to. It is `None` for an operator's founding keys, which are
+    /// created before the genesis assigns them a seat.
     pub node: Option<NodeId>,
     /// Whether the keys are publicly known.
     pub development: bool,
-    /// For keys that were made later than the genesis, to replace those of the seat: the network's
-    /// genesis hash.
+    /// The network's genesis hash, if these keys were created after the genesis to replace a seat's
+    /// keys.
     pub joins: Option<Digest>,
     /// Its seeds.
     pub seeds: ReplicaSeeds,
@@ -54,13 +57,13 @@ pub enum KeyFileError {
         #[source]
         source: io::Error,
     },
-    /// Others can read it.
+    /// Other users can read the file.
     #[error("others can read the key file {0}; run: chmod 600 {0}. If it is mounted read-only, set {MOUNTED_SECRETS}=true", file.display())]
     TooOpen {
         /// The file.
         file: PathBuf,
     },
-    /// Its content is invalid.
+    /// The file's content is invalid.
     #[error("{} is no key file: {detail}", file.display())]
     Malformed {
         /// The file.
@@ -68,7 +71,7 @@ pub enum KeyFileError {
         /// What is wrong.
         detail: String,
     },
-    /// It has a version that this release cannot read.
+    /// The file has a format version that this release cannot read.
     #[error(transparent)]
     Version(#[from] smt_base::version::Unsupported),
 }
@@ -90,7 +93,7 @@ struct Fields {
 }
 
 impl KeyFile {
-    /// `SHARD-REPLICA.key`
+    /// Returns the name of a development replica's key file, `SHARD-REPLICA.key`.
     #[must_use]
     pub fn name(node: NodeId) -> String {
         format!("{}-{}.key", node.shard, node.replica)
@@ -115,7 +118,8 @@ impl KeyFile {
     pub fn create(&self, file: &Path) -> Result<(), KeyFileError> {
         let failed =
             |source| KeyFileError::Io { operation: "writing", file: file.to_owned(), source };
-        // Development keys follow from their seed.
+        // Development keys can be derived again from the network's seed, so their file needs no
+        // sync.
         let is_derived = self.development && self.joins.is_none();
         let create = if is_derived { durable::create_unsynced } else { durable::create };
         create(file, self.text().as_bytes()).map_err(failed)
@@ -123,7 +127,8 @@ impl KeyFile {
 
     fn text(&self) -> Zeroizing<String> {
         let KeyFile { node, development, joins, seeds, faucet } = self;
-        // Reserve enough space: a growing text leaves copies of secrets in memory.
+        // Reserve the full size up front, because reallocating would leave copies of the secrets in
+        // memory.
         let mut text = Zeroizing::new(String::with_capacity(BYTES_MAX));
         let mut line = |line: std::fmt::Arguments<'_>| {
             // Writing to a string cannot fail.
@@ -169,7 +174,8 @@ impl KeyFile {
         let malformed = |detail: String| KeyFileError::Malformed { file: file.to_owned(), detail };
         let text = smt_base::text::decode(&bytes).map_err(|error| malformed(error.to_string()))?;
         smt_base::version::check_toml(file, &bytes, VERSION)?;
-        // Only the message: the whole error quotes the line, and with it a secret.
+        // Report only the message. The full error quotes the offending line, which may hold a
+        // secret.
         let fields: Fields =
             toml::from_str(text).map_err(|error| malformed(error.message().to_owned()))?;
         let seed = |name: &str, text: &str| {

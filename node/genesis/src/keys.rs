@@ -72,7 +72,7 @@ impl ReplicaSecrets {
         ReplicaSecrets::new(&ReplicaSeeds::development(seed, node))
     }
 
-    /// The same secrets with another identity.
+    /// Replaces the seed of the libp2p identity, and keeps the consensus keys.
     #[must_use]
     pub fn with_identity(self, identity: Zeroizing<[u8; 32]>) -> ReplicaSecrets {
         ReplicaSecrets { identity, ..self }

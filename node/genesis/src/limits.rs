@@ -1,4 +1,8 @@
-//! Chooses a network's limits and prices, and explains them.
+//! Chooses a network's limits and prices, bounds the memory and disk that a replica needs, and
+//! explains all of them to the operator.
+//!
+//! Objects buy storage in *units* of 64 KiB, whose price rises as a shard fills up. The *supply* is
+//! the sum of all balances.
 
 use smt_types::gas::{BYTE_GAS, FEE_GAS};
 use smt_types::limits::UNIT_BYTES;
@@ -9,58 +13,60 @@ use smt_types::{Amount, Genesis, Limits, Prices};
 /// measures it.
 const ACCOUNT_BYTES: u64 = 225;
 
-/// The storage of the two built-in objects together.
+/// The storage units of the two built-in objects together.
 const BUILT_IN_UNITS: u64 = 512;
 
-/// Lanes take at most the bytes of so many seconds of the budget.
+/// The bound on the memory that callers' lanes take, in seconds. Multiplied by the shard's budget
+/// of bytes per second, it gives the bound in bytes.
 const LANE_SECONDS: u64 = 180;
 
-/// Memory of the longest message that waits to be delivered.
+/// The memory taken by the longest message that awaits delivery to an object, in bytes.
 const ARRIVAL_BYTES: u64 = 3_072;
 
-/// Disk that a payment takes until it is pruned.
+/// The disk space that a payment takes until it is pruned, in bytes.
 const PAYMENT_DISK_BYTES: u64 = 900;
 
-/// The same for a batch, and for each member's records of it. At a low rate, each payment has a
-/// batch of its own.
+/// The disk space that a batch takes, in bytes. `MEMBER_DISK_BYTES` below is added for each
+/// committee member, whose records about the batch are stored too. At a low rate, every payment has
+/// a batch of its own.
 const BATCH_DISK_BYTES: u64 = 700;
 const MEMBER_DISK_BYTES: u64 = 300;
 
-/// Payments a second for which the printed figures hold.
+/// The number of payments per second that the printed figures assume.
 const USUAL_PAYMENTS: u64 = 1_000;
 
-/// Memory of clients, pools, caches and recent cuts; disk of logs, and of files that RocksDB has
-/// not deleted yet.
+/// The memory for clients, mempools, caches and recent cuts, in bytes. `OTHER_DISK` below is the
+/// disk space for logs and for files that RocksDB has not deleted yet.
 const OTHER_MEMORY: u64 = 3 << 30;
 const OTHER_DISK: u64 = 1 << 30;
 
-/// The highest default price of a unit on a development network: one of its funded accounts can
-/// buy 500.
+/// The cap on the default price of a storage unit in a development network. At this price, a funded
+/// account can buy 500 units.
 const AFFORDABLE: u64 = 2_000_000;
 
-/// The limits that a user has asked for. The rest is that of [`Limits::PUBLIC`] or
-/// [`Limits::DEVELOPMENT`], or follows from the supply.
+/// The limits that a user has asked for. Unset values come from [`Limits::PUBLIC`] or
+/// [`Limits::DEVELOPMENT`], or are derived from the supply.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Wanted {
-    /// Whether the network has prices, and the rates of a public one.
+    /// Whether the network has prices and the rate limits of a public network.
     pub is_public: bool,
     /// See [`Limits::fuel_per_second`].
     pub fuel_per_second: Option<u64>,
     /// See [`Limits::bytes_per_second`].
     pub bytes_per_second: Option<u64>,
-    /// The fee. By default a hundredth of the price of a unit, because an account takes less than
-    /// that share of a unit's memory.
+    /// The fee for a payment. It defaults to a hundredth of the price of a storage unit, because an
+    /// account takes less than a hundredth of a unit's memory.
     pub fee: Option<u64>,
-    /// The first price of a unit. By default the lowest round one at which the whole supply cannot
-    /// buy all units of a shard.
+    /// The initial price of a storage unit. It defaults to the lowest round price at which the
+    /// whole supply cannot buy all units of a shard.
     pub unit_price: Option<u64>,
     /// See [`Prices::units_max`].
     pub units_max: Option<u32>,
 }
 
 impl Wanted {
-    /// The limits of a network with this supply. On a development network, storage stays affordable
-    /// however large that is.
+    /// Returns the limits for a network with this supply. On a development network the default
+    /// price of storage is capped, so that it stays affordable however large the supply is.
     #[must_use]
     pub fn limits(&self, supply: Amount, is_development: bool) -> Limits {
         let usual = if self.is_public { Limits::PUBLIC } else { Limits::DEVELOPMENT };
@@ -94,17 +100,18 @@ impl Wanted {
 /// The most memory and disk that a replica needs. `docs/operate/limits.md` derives the formulas.
 #[derive(Clone, Copy, Debug)]
 pub struct Bounds {
-    /// The largest state of a shard, with the accounts of the genesis, in bytes of memory.
+    /// The memory taken by the largest possible state of a shard, in bytes, counting only the
+    /// accounts in the genesis.
     state: u64,
     bytes_per_second: u64,
     epoch_ms: u32,
-    /// Disk that a batch takes beside its payments.
+    /// The disk space that a batch takes in addition to its payments, in bytes.
     batch_bytes: u64,
 }
 
 impl Bounds {
-    /// Those of the shard with the most accounts. `None` without prices, because then anybody can
-    /// create accounts and objects.
+    /// Returns the bounds for the shard with the most accounts. Returns `None` for a network
+    /// without prices, where anybody can create any number of accounts and objects.
     #[must_use]
     pub fn of(genesis: &Genesis) -> Option<Bounds> {
         let Limits { bytes_per_second, arrivals_max, prices, .. } = genesis.limits;
@@ -124,17 +131,20 @@ impl Bounds {
         Some(Bounds { state, bytes_per_second, epoch_ms: genesis.epoch_ms, batch_bytes })
     }
 
-    /// Memory: the state, twice as much again while another replica fetches it, and all that does
-    /// not depend on the genesis.
+    /// Returns the most memory that a replica needs, in bytes. This is three times the size of the
+    /// state plus a fixed overhead, because serving the state to a syncing replica can take twice
+    /// its size in addition.
     #[must_use]
     pub fn memory_bytes(&self) -> u64 {
         sum([(self.state, 3), (OTHER_MEMORY, 1)])
     }
 
-    /// What a store may have to retain however low `--retain-bytes` is, at so many payments a
-    /// second.
+    /// Returns the bytes of recent history that a store may have to retain at this rate of
+    /// payments, however low `--retain-bytes` is.
     fn window_bytes(&self, payments_per_second: u64) -> u64 {
-        // A replica that serves its state keeps later epochs for 3.4 terms.
+        // A peer that syncs its state from this replica gets a lease on that state, and the replica
+        // keeps all later epochs meanwhile. That can last up to 3.4 lease periods. One period is
+        // 120 s plus the time to send the state at 2 MB/s.
         let served_s = (self.state / 2_000_000).saturating_add(120).saturating_mul(34) / 10;
         let kept_s = served_s.max(u64::from(self.epoch_ms).saturating_mul(64) / 1_000);
         let batches_max = (MAX_REPORT_BATCHES as u64)
@@ -147,7 +157,8 @@ impl Bounds {
         written.saturating_mul(kept_s)
     }
 
-    /// The highest round value of `--retain-bytes` that does not raise the bound of the disk.
+    /// Returns the highest round value of `--retain-bytes` that costs no extra disk space, because
+    /// the store may have to retain that much recent history anyway.
     #[must_use]
     pub fn retention(&self) -> String {
         match self.window_bytes(USUAL_PAYMENTS) {
@@ -156,7 +167,8 @@ impl Bounds {
         }
     }
 
-    /// Disk with `--retain-bytes`, at so many payments a second.
+    /// Returns the most disk space that a replica needs, in bytes, for this `--retain-bytes` and
+    /// rate of payments.
     #[must_use]
     pub fn disk_bytes(&self, retain_bytes: u64, payments_per_second: u64) -> u64 {
         let retained = retain_bytes.max(self.window_bytes(payments_per_second));
@@ -164,12 +176,13 @@ impl Bounds {
     }
 }
 
-/// The sum of products.
+/// Adds up `count * each` over all terms, saturating on overflow.
 fn sum<const N: usize>(terms: [(u64, u64); N]) -> u64 {
     terms.into_iter().fold(0, |sum, (count, each)| sum.saturating_add(count.saturating_mul(each)))
 }
 
-/// What a replica needs at most, as indented lines for a person. Empty if there is no bound.
+/// Describes the most memory and disk that a replica needs, as indented lines for the operator. The
+/// text is empty if there is no bound.
 #[must_use]
 pub fn explain_bounds(genesis: &Genesis) -> String {
     let line = |bounds: Bounds| {
@@ -188,7 +201,8 @@ pub fn explain_bounds(genesis: &Genesis) -> String {
     Bounds::of(genesis).map(line).unwrap_or_default()
 }
 
-/// What these limits bound in a network with this supply, as indented lines for a person.
+/// Explains what these limits and prices mean in a network with this supply, as indented lines for
+/// the operator.
 #[must_use]
 pub fn explain(limits: &Limits, supply: Amount) -> String {
     let (fuel, bytes) = (limits.fuel_per_second, size(limits.bytes_per_second.into()));
@@ -227,7 +241,8 @@ pub fn explain(limits: &Limits, supply: Amount) -> String {
     )
 }
 
-/// Bytes in the largest unit that leaves two digits, rounded up.
+/// Formats a size, rounded up, in the largest unit that leaves at least two digits or divides it
+/// exactly.
 fn size(bytes: u128) -> String {
     let fits = |(shift, _): &(u32, &str)| {
         bytes >> shift >= 10 || (bytes > 0 && bytes.trailing_zeros() >= *shift)

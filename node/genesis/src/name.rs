@@ -39,7 +39,8 @@ impl fmt::Display for Name {
 }
 
 impl Name {
-    /// The key file of this operator's replica at `index`: `NAME-1.key` for the first.
+    /// Returns the key file name of this operator's replica at `index`, such as `NAME-1.key` for
+    /// the first.
     #[must_use]
     pub fn key_file(&self, index: usize) -> String {
         format!("{self}-{}.key", index.saturating_add(1))

@@ -1,4 +1,5 @@
-//! From a genesis to the network that every replica computes from it.
+//! Derives a network's committees, initial headers and genesis hash from its genesis. Every replica
+//! computes the same result.
 
 use crate::{LightKey, NetworkKeyError};
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
@@ -13,22 +14,24 @@ use std::sync::Arc;
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum NetworkError {
-    /// Its structure is invalid.
+    /// The structure of the genesis is invalid.
     #[error("the genesis is invalid")]
     Genesis(#[from] GenesisError),
-    /// Its state cannot be built.
+    /// The initial state cannot be built.
     #[error("cannot build the genesis state")]
     State(#[from] LedgerError),
-    /// The key for its proofs.
+    /// The verifying key for the network's proofs is invalid.
     #[error("the genesis is invalid")]
     Key(#[from] NetworkKeyError),
 }
 
-/// The network and the genesis hash, computed from the genesis.
+/// Computes the network and the genesis hash from the genesis.
 ///
-/// Takes about a millisecond per shard and one hash per account. Above 27 shards it leaves the
-/// proofs of possession to [`check_possession`], because they take a millisecond per replica. A
-/// false one could harm only its own shard.
+/// This takes about a millisecond per shard and one hash per account.
+///
+/// The genesis includes each replica's proof that it possesses its secret keys. In a network of
+/// more than 27 shards, these proofs are not verified here but by [`check_possession`]. They take a
+/// millisecond per replica, and an invalid one could harm only its own shard.
 ///
 /// # Errors
 /// [`NetworkError`].
@@ -72,7 +75,7 @@ fn build_committees(
     checks_possession: bool,
 ) -> Result<Vec<Committee>, GenesisError> {
     if genesis.level <= DISTRICT_LEVELS {
-        // Too few to start threads for.
+        // A small network has too few committees to be worth checking in parallel.
         return genesis.check();
     }
     genesis.check_shape()?;

@@ -1,10 +1,17 @@
-//! The keys that a network's proofs are made and checked with: that of `Step`, and that of `Join`
-//! if one `Step` cannot cover the network.
+//! The verifying keys for a network's proofs. The circuit `Step` proves up to 27 shards. A network
+//! that one `Step` cannot cover also needs `Join`, which combines three proofs. The genesis hash
+//! covers the hash of these keys.
 //!
-//! The genesis hash covers their hash. A development network uses the built-in keys, with which
-//! anybody can forge proofs. A network of value has either no keys, or keys from ceremonies, stored
-//! in its genesis file. A test network may also have keys that its coordinator has made alone.
-//! [`Trust`] says whom a reader of proofs relies on.
+//! Anyone who knows the secrets from which a key was made can forge proofs. So the allowed keys
+//! depend on the kind of network:
+//!
+//! - A development network uses the built-in keys, with which anybody can forge proofs.
+//! - A *network of value*, whose money is real, has either no keys or keys from multi-party setup
+//!   ceremonies. They are stored in its genesis file.
+//! - A test network may also have keys that its *coordinator*, the person who founds it, has made
+//!   alone.
+//!
+//! [`Trust`] tells whom a verifier has to rely on.
 
 use ark_bn254::Bn254;
 use ark_serialize::CanonicalDeserialize as _;
@@ -16,20 +23,21 @@ use smt_verify::{Circuit, JOIN, MaxGap, Refused, Verified, VerifyingKey};
 use smt_zk::{Keys, recursion};
 use std::fmt;
 
-/// A network's checked keys as readers need them: for the proof of the whole network, whatever its
-/// shape.
+/// A network's validated keys in the form that light clients need. It verifies only the proof of
+/// the whole network, of any shape.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LightKey {
-    /// The hash of the keys, as the genesis hash and each claim have it.
+    /// The hash of the keys, to which the genesis hash and each proof's claim commit.
     pub hash: Field,
-    /// Whom a reader of proofs trusts.
+    /// Whom a verifier has to trust.
     pub trust: Trust,
     /// The keys themselves.
     pub bytes: Box<VerifyingKeys>,
     top: VerifyingKey,
 }
 
-/// A network's checked keys as nodes and provers need them: for the proof of each triangle.
+/// A network's validated keys in the form that nodes and provers need. It verifies the proof of
+/// every triangle of shards.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NetworkKey {
     /// Verifies the proofs of triangles.
@@ -39,7 +47,7 @@ pub struct NetworkKey {
     join: Option<CircuitKey>,
 }
 
-/// Names the files that a prover needs for one circuit.
+/// Identifies the key files that a prover needs for one circuit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CircuitKey {
     /// Name of the circuit.
@@ -57,20 +65,21 @@ impl CircuitKey {
     }
 }
 
-/// Who could forge proofs under a key, and so whom their reader trusts. The key itself tells, so
-/// this is known offline. The weakest comes first.
+/// Who could forge proofs under a key, and so whom a verifier has to trust. It is derived from the
+/// key itself, so it is known offline. The variants are ordered from weakest to strongest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Trust {
     /// A built-in key, whose secrets are public.
     Everybody,
-    /// A key of `smt-node zk setup`.
+    /// A key that one person has made with `smt-node zk setup`.
     Coordinator,
-    /// Any other key. Only the ceremony's transcript shows that there was one.
+    /// Any other key. It is assumed to come from a ceremony, but only the ceremony's transcript can
+    /// confirm that.
     Ceremony,
 }
 
 impl Trust {
-    /// One word, for JSON.
+    /// Returns the variant's name as it appears in JSON.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -101,19 +110,19 @@ impl fmt::Display for Trust {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum NetworkKeyError {
-    /// It is malformed, or lets anybody forge proofs.
+    /// The key is malformed, or lets anybody forge proofs.
     #[error("the verifying key is refused: {0}")]
     Key(#[from] smt_verify::KeyError),
-    /// The circuit cannot verify proofs under it.
+    /// The recursive circuit cannot verify proofs under this key.
     #[error("the verifying key is refused: {0}")]
     Circuit(#[from] recursion::KeyError),
-    /// It is a development key.
+    /// The key is a development key.
     #[error(
         "anybody can forge proofs for this verifying key: it is a development key, or its \
          ceremony began with a public secret"
     )]
     Development,
-    /// One person has made it, and the network's money is real.
+    /// One person has made the key, which is not allowed on a network of value.
     #[error(
         "one person has made this verifying key with `smt-node zk setup` and could forge proofs; \
          that is for test networks only, and a network of value needs a key from a ceremony"
@@ -146,8 +155,8 @@ pub enum NetworkKeyError {
 }
 
 impl LightKey {
-    /// A network's keys; `None` if the network is not proven. Built-in keys need no hashing, so
-    /// they are quick.
+    /// Returns the keys of a network, or `None` if the network has no proofs. This is quick for
+    /// built-in keys, whose hashes are precomputed.
     ///
     /// # Errors
     /// [`NetworkKeyError`] if the genesis has invalid keys, or not those that its shape needs.
@@ -166,7 +175,8 @@ impl LightKey {
         Ok(Some(key))
     }
 
-    /// Checks keys from elsewhere, computes their hash, and tells who has made them.
+    /// Validates keys that are not built in, computes their hash, and determines whom they require
+    /// a verifier to trust.
     ///
     /// # Errors
     /// [`NetworkKeyError`] for keys that allow forgery, development keys included.
@@ -177,7 +187,8 @@ impl LightKey {
         if step == join {
             return Err(NetworkKeyError::SameKey);
         }
-        // The secrets of either key are enough to forge a global proof.
+        // Take the weaker trust of the two, because the secrets of either key are enough to forge a
+        // global proof.
         LightKey::new(bytes.clone(), [step, join], step_trust.min(join_trust))
     }
 
@@ -189,7 +200,8 @@ impl LightKey {
         self.verify_within(file, genesis, MaxGap::DEFAULT)
     }
 
-    /// As [`LightKey::verify`], with another limit on the gap between the file's dates.
+    /// Verifies a proof file like [`LightKey::verify`], but with `max_gap` as the limit on the gap
+    /// between the file's dates.
     ///
     /// # Errors
     /// [`Refused`].
@@ -217,8 +229,8 @@ impl LightKey {
 }
 
 impl NetworkKey {
-    /// A network's keys; `None` if the network is not proven. This hashes the keys, so keep the
-    /// result.
+    /// Returns the keys of a network, or `None` if the network has no proofs. This hashes the keys,
+    /// so callers should keep the result.
     ///
     /// # Errors
     /// As [`LightKey::of`].
@@ -235,7 +247,7 @@ impl NetworkKey {
         NetworkKey::new(circuits, circuits.built_in()?).ok()
     }
 
-    /// A network's own keys, from ceremonies or from its coordinator.
+    /// Validates a network's own keys, which come from ceremonies or from its coordinator.
     ///
     /// # Errors
     /// [`NetworkKeyError`].
@@ -256,12 +268,12 @@ impl NetworkKey {
             .unwrap_or(self.step)
     }
 
-    /// `Step`, and then `Join` if the network needs it.
+    /// Returns the circuits that the network uses: `Step`, followed by `Join` if it is needed.
     pub fn circuits(&self) -> impl Iterator<Item = CircuitKey> + use<> {
         [self.step].into_iter().chain(self.join)
     }
 
-    /// Whom a reader of proofs under these keys trusts.
+    /// Returns whom a verifier of proofs under these keys has to trust.
     #[must_use]
     pub fn trust(&self) -> Trust {
         self.light.trust
@@ -292,7 +304,7 @@ impl NetworkKey {
     }
 }
 
-/// The circuits for a shape of network.
+/// The circuits needed for a given number of shards and committee size.
 #[derive(Clone, Copy)]
 struct Circuits {
     tiling: Tiling,
@@ -324,8 +336,9 @@ impl Circuits {
         LightKey::new(bytes, [step.ok()?, join.ok()?], Trust::Everybody).ok()
     }
 
-    /// Readers verify under the key of `Join` whenever there is one. So a network must have it
-    /// exactly if its top proof is a `Join`.
+    /// Validates keys that are not built in. The `Join` key must be present if and only if the
+    /// proof of the whole network is a `Join` proof, because light clients verify under that key
+    /// whenever there is one.
     fn own(self, bytes: &VerifyingKeys) -> Result<LightKey, NetworkKeyError> {
         let shards_of_step = ShardAddress::count(self.tiling.span());
         match (self.tiling.has_joins(), bytes.join.is_some()) {

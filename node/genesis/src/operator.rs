@@ -1,11 +1,12 @@
-//! What a node operator sends to the coordinator of a new network: `NAME.operator`.
+//! The operator file `NAME.operator`, which a node operator sends to the coordinator of a new
+//! network.
 //!
 //! The file is TOML and holds no secret. It has the operator's name and, for each replica, an
 //! address, a peer id and the public keys with their proof of possession.
 //!
-//! Each replica's ed25519 key also signs the name and all replicas. So nobody can change, add,
-//! remove or reorder anything, or copy another operator's keys into a file of their own. A forger
-//! can only replace the whole file, which changes its [digest](Operator::digest).
+//! Each replica's ed25519 key also signs the name and the list of all replicas. So nobody can
+//! change, add, remove or reorder anything, or copy another operator's keys into a file of their
+//! own. A forger can only replace the whole file, which changes its [digest](Operator::digest).
 
 use crate::Name;
 use crate::address_book::Host;
@@ -23,10 +24,10 @@ use zeroize::Zeroizing;
 /// Version of the format.
 const VERSION: u32 = 1;
 
-/// Most replicas in a file: all seats of the largest network.
+/// The most replicas in one file, which is enough for 27 shards of 27 seats.
 pub const SEATS_MAX: usize = 27 * 27;
 
-/// Longest file, bytes.
+/// The largest operator file, in bytes.
 const BYTES_MAX: usize = 1 << 20;
 
 /// A replica that an operator offers to run.
@@ -52,13 +53,13 @@ pub struct Operator {
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum OperatorError {
-    /// It cannot be read.
+    /// The file cannot be read.
     #[error("cannot read the operator file {}", .0.display())]
     Read(PathBuf, #[source] io::Error),
-    /// Its content is invalid.
+    /// The file's content is invalid.
     #[error("{file} is no operator file, or it has been changed: {1}", file = .0.display())]
     Malformed(PathBuf, String),
-    /// A signature does not fit the content.
+    /// A signature does not match the content.
     #[error(
         "{} has been changed since its operator made it: its signatures do not fit its name, addresses and keys. Ask the operator for \
          the file again",
@@ -114,14 +115,17 @@ impl Operator {
         &self.offers
     }
 
-    /// What its keys sign. It does not depend on comments or line ends, which mail programs change.
+    /// Returns the digest that the replicas' keys sign. It does not depend on comments or line
+    /// endings, which mail programs may change.
     #[must_use]
     pub fn digest(&self) -> Digest {
         let offers = self
             .offers
             .iter()
             .map(|Offer { host, peer, keys }| (host.to_string(), peer.to_bytes(), keys));
-        // The proof of a single replica hashes 64 bytes in this domain, and this is always longer.
+        // This hash uses the same domain as a replica's proof that it possesses its keys. The two
+        // cannot be confused, because that proof hashes exactly 64 bytes and this input is always
+        // longer.
         hash::hash_of(
             Domain::Possession,
             &("operator file", VERSION, self.name.to_string(), offers.collect::<Vec<_>>()),
@@ -152,7 +156,7 @@ impl Operator {
     /// # Errors
     /// [`OperatorError`].
     pub fn read(file: &Path) -> Result<Operator, OperatorError> {
-        // It may be a key file by mistake.
+        // Wipe the bytes afterwards, in case a secret key file was passed by mistake.
         let bytes = Zeroizing::new(
             durable::read(file, BYTES_MAX).map_err(|e| OperatorError::Read(file.to_owned(), e))?,
         );
@@ -170,8 +174,8 @@ impl Operator {
 
     fn parse(bytes: &[u8]) -> Result<Operator, String> {
         let text = decode(bytes).map_err(|error| error.to_string())?;
-        // Only the message: the whole error quotes a line. Without control characters, because a
-        // stranger has written the file.
+        // Report only the message, because the full error quotes a line of the file. Strip control
+        // characters, because the file comes from a stranger.
         let message = |error: toml::de::Error| error.message().replace(char::is_control, " ");
         let table: toml::Table = toml::from_str(text).map_err(message)?;
         if table.contains_key("ed25519") {

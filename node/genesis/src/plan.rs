@@ -1,5 +1,4 @@
-//! Creates the genesis of a development network of separate processes, with all its secrets, from a
-//! seed.
+//! Derives the genesis and all secrets of a multi-process development network from a seed.
 
 use crate::keys::{ReplicaSecrets, ReplicaSeeds};
 use crate::limits::Wanted;
@@ -22,7 +21,7 @@ use zeroize::Zeroizing;
 /// Maximum number of load accounts per shard.
 pub const LOAD_ACCOUNTS_MAX: u32 = 1_000_000;
 
-/// Development networks have numbers from here on.
+/// The lowest network number of a development network.
 pub const DEVELOPMENT_NUMBERS: u32 = 0x8000_0000;
 
 /// Number of replicas between two progress reports.
@@ -35,21 +34,21 @@ pub struct Plan {
     pub shards: u16,
     /// Replicas per shard: 3, 4, 9 or 27.
     pub replicas: u8,
-    /// Length of an epoch, milliseconds.
+    /// The length of an epoch, in milliseconds.
     pub epoch_ms: u32,
     /// Accounts given by the user, with their balances.
     pub named: BTreeMap<Address, Amount>,
     /// The seed of all keys, faucet accounts and load accounts.
     pub seed: u64,
-    /// Number of load accounts per shard.
+    /// The number of funded accounts for load tests in each shard.
     pub accounts: u32,
-    /// Balance of each.
+    /// The balance of each load account.
     pub balance: Amount,
-    /// The bounds of each shard, and prices.
+    /// The requested limits and prices.
     pub limits: Wanted,
     /// Whether the network is open or closed.
     pub access: Access,
-    /// The name and decimals of its money.
+    /// The name and decimals of the network's currency.
     pub currency: Option<Currency>,
 }
 
@@ -69,7 +68,7 @@ pub struct Made {
     pub genesis_hash: Digest,
     /// The secrets of all replicas.
     pub members: BTreeMap<NodeId, MemberKeys>,
-    /// The seeds of the fee accounts; none without prices.
+    /// The seeds of the fee accounts. The map is empty if the network has no prices.
     pub fee_seeds: BTreeMap<ShardAddress, Zeroizing<[u8; 32]>>,
 }
 
@@ -98,7 +97,7 @@ pub enum PlanError {
     /// There are too many accounts.
     #[error("{got} accounts are too many: a genesis has at most {MAX_GENESIS_ACCOUNTS}")]
     Accounts {
-        /// Accounts of all shards.
+        /// The number of accounts in all shards.
         got: u64,
     },
     /// The genesis is invalid.
@@ -117,11 +116,11 @@ impl Plan {
         self.shape().nodes()
     }
 
-    /// Creates the network. `progress` gets what is being made, how many are finished, and their
-    /// total.
+    /// Creates the network. `progress` is called with the name of the current phase, the number of
+    /// finished items, and their total.
     ///
-    /// Takes one to three keys of about 20 µs per load account, on all cores, and a few
-    /// milliseconds per replica. Holds one shard's state in memory at a time.
+    /// Each load account takes one to three key derivations of about 20 µs, spread over all cores,
+    /// and each replica takes a few milliseconds. Only one shard's state is in memory at a time.
     ///
     /// # Errors
     /// [`PlanError`].
@@ -152,7 +151,7 @@ impl Plan {
         }
         let committees =
             keys.chunks(self.replicas.max(1).into()).map(|keys| Bounded::truncated(keys.to_vec()));
-        // A sum that does not fit is refused below.
+        // If the supply overflows, `network_of` refuses the genesis below.
         let supply = Amount(money.iter().fold(0, |sum, (_, amount)| amount.0.saturating_add(sum)));
         let limits = self.limits.limits(supply, true);
         let priced = limits.prices.iter().flat_map(|_| shape.fee_accounts());
@@ -201,8 +200,8 @@ impl Plan {
         Ok(())
     }
 
-    /// A development network's number is a hash of all its parameters, so that a payment for one
-    /// network is invalid in others.
+    /// Derives the network's number by hashing all its parameters, so that a payment for one
+    /// development network is invalid in others.
     fn network(&self, limits: Limits) -> NetworkId {
         let Plan { seed, accounts, balance, .. } = *self;
         let size = (self.shards, self.replicas, self.epoch_ms);

@@ -1,13 +1,14 @@
-//! The files of a restart: the exports that go in, and the start states that come out.
-//! `smt-restart` does the work in between.
+//! The files for restarting a stopped network under a new genesis. The inputs are *exports* of the
+//! old replicas' stores, and the outputs are the shards' *start states*. `smt-restart` computes the
+//! outputs from the inputs.
 //!
 //! | file | mark | body |
 //! | --- | --- | --- |
 //! | `SHARD-SEAT-HASH.export` | `smt-export 1` | the old genesis file as a byte string, and an [`Export`] |
 //! | `start/SHARD.state` | `smt-start 1` | the shard's [`Contents`] |
 //!
-//! Each file is its mark with a line feed, its body in canonical bytes, and the BLAKE3 hash of
-//! both.
+//! Each file consists of its mark with a line feed, its body in canonical bytes, and the BLAKE3
+//! hash of both.
 
 use crate::{NetworkError, network_of};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -21,7 +22,7 @@ use smt_types::{Canonical, Digest, Genesis, RealChecker, Receipt, ShardAddress};
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// The name of a restart's report, which lies beside the new genesis.
+/// The file name of a restart's report, which is stored next to the new genesis.
 pub const REPORT_FILE: &str = "restart.json";
 
 /// The version of both formats.
@@ -33,7 +34,7 @@ const EXPORT: &str = "smt-export";
 /// The first word of a start state.
 const START: &str = "smt-start";
 
-/// The most bytes of either file. A shard's state has to fit into memory anyway.
+/// The largest export or start state, in bytes. A shard's state has to fit into memory anyway.
 const BYTES_MAX: usize = 1 << 38;
 
 /// Why the files of a restart cannot be used.
@@ -58,7 +59,7 @@ pub enum FileError {
     /// The genesis in the exports is invalid.
     #[error("the exports have an invalid genesis")]
     Genesis(#[from] NetworkError),
-    /// A start state makes no ledger.
+    /// No ledger can be built from a start state.
     #[error("the start state is invalid")]
     Ledger(#[from] LedgerError),
 }
@@ -71,7 +72,8 @@ fn pack(mark: &str, body: &impl BorshSerialize) -> Vec<u8> {
     bytes
 }
 
-/// The body of a file, or `None` if it does not begin with `mark`.
+/// Verifies a file's version and checksum, and decodes its body. Returns `None` if the file does
+/// not begin with `mark`.
 fn unpack<T: BorshDeserialize>(
     mark: &str,
     path: &Path,
@@ -104,13 +106,13 @@ fn read(path: &Path) -> Result<Vec<u8>, FileError> {
     durable::read(path, BYTES_MAX).map_err(|error| FileError::Read(path.to_owned(), error))
 }
 
-/// The content of an export's file.
+/// Encodes an export as a file.
 #[must_use]
 pub fn export_file(genesis: &Genesis, export: &Export) -> Vec<u8> {
     pack(EXPORT, &(genesis.to_bytes(), export))
 }
 
-/// Where the start state of a shard lies, relative to the directory of the genesis.
+/// Returns the path of a shard's start state, relative to the directory of the genesis.
 #[must_use]
 pub fn start_path(shard: ShardAddress) -> PathBuf {
     Path::new("start").join(format!("{shard}.state"))
@@ -154,8 +156,8 @@ pub fn read_start(
 pub struct Remains {
     /// Its genesis.
     pub genesis: Genesis,
-    /// The hash of that genesis. All exports agree on it, but only their user knows whether it is
-    /// the right one.
+    /// The hash of the old genesis. All exports agree on it, but only the operator can tell whether
+    /// it is the intended network.
     pub genesis_hash: Digest,
     network: smt_consensus::Network,
     exports: Vec<(String, Export)>,
@@ -163,12 +165,12 @@ pub struct Remains {
 }
 
 impl Remains {
-    /// Reads exports and receipts. Each path is such a file, or a directory that has only such
-    /// files.
+    /// Reads exports and receipts. Each path is either such a file, or a directory that contains
+    /// only such files.
     ///
     /// # Errors
-    /// [`FileError`] naming the first file that is neither, or that belongs to another network than
-    /// the ones before.
+    /// [`FileError`] naming the first file that is neither an export nor a receipt, or that belongs
+    /// to a different network than the files before it.
     pub fn read(paths: &[PathBuf]) -> Result<Remains, FileError> {
         let (mut first, mut exports, mut receipts) = (None, Vec::new(), Vec::new());
         for path in files_in(paths)? {

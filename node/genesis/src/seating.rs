@@ -1,12 +1,16 @@
-//! Spreads the operators' replicas over the shards, and finds who could stop or fork a shard alone.
+//! Spreads the operators' replicas over the shards, and finds the operators who could stop or fork
+//! a shard alone.
 //!
-//! | replicas | seats that a committee bears in one hand | seats that stop it | seats that fork it |
+//! | replicas | seats that one operator may safely hold | seats that stop it | seats that fork it |
 //! | --- | --- | --- | --- |
 //! | n, with quorum q | n − q | n − q + 1 | 2q − n |
 //! | 3 | 1, if it only crashes | 2 | 1 |
 //! | 4 | 1 | 2 | 2 |
 //! | 9 | 2 | 3 | 5 |
 //! | 27 | 8 | 9 | 11 |
+//!
+//! A concentration of seats is reported instead of refused, because in a triad every single seat
+//! could fork the shard.
 
 use crate::Name;
 use smt_types::committee::quorum;
@@ -14,19 +18,22 @@ use smt_types::message::NodeId;
 use smt_types::{ReplicaIndex, ShardAddress};
 use std::collections::BTreeMap;
 
-/// Gives each seat to a replica, named by the index of its operator and its index among that
-/// operator's. `offered` has the number of replicas of each operator. `None` if there are too few.
+/// Assigns a replica to each seat. `offered` holds each operator's number of replicas. In the
+/// result, a replica is a pair of its operator's index and its index among that operator's
+/// replicas. Returns `None` if too few replicas are offered.
 ///
-/// The operators take seats in turns until none is left, so the largest holding is as small as it
-/// can be. Each operator's seats are then dealt to the shards in turns, so its shares of two
-/// committees differ by at most one. Hence no other seating has a smaller largest share.
+/// First, the operators take seats in turns until none is left. This keeps the largest operator's
+/// total as small as possible. Then each operator's seats are dealt to the shards round-robin, so
+/// its numbers of seats in any two committees differ by at most one. Hence no other seating gives
+/// the largest operator a smaller share of a committee.
 #[must_use]
 pub fn deal(
     level: u8,
     replicas: u8,
     offered: &[usize],
 ) -> Option<BTreeMap<NodeId, (usize, usize)>> {
-    // Shifted in each shard, because replica 0 is the first sequencer.
+    // Rotate the replica index from shard to shard. Replica 0 is the first sequencer, and one
+    // operator should not get that role everywhere.
     let row = |row: u8| {
         let places = (0..replicas).cycle().skip(row.into());
         ShardAddress::all(level)
@@ -47,12 +54,13 @@ pub fn deal(
     (taken.len() == seats.len()).then(|| seats.into_iter().zip(taken).collect())
 }
 
-/// What an operator could do to a shard without anybody's help.
+/// What an operator could do to a shard on their own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Power {
-    /// The others are no quorum.
+    /// The operator can halt the shard, because the remaining seats do not form a quorum.
     Stop,
-    /// Two quorums may have only its seats in common.
+    /// The operator can fork the shard, because two quorums can overlap in that operator's seats
+    /// alone.
     Fork,
 }
 
@@ -67,7 +75,8 @@ impl Power {
     }
 }
 
-/// The shards in which an operator has a power, given the operator of every seat.
+/// Returns, for each power and operator, the shards in which the operator has that power. `seats`
+/// gives the operator of every seat.
 #[must_use]
 pub fn powers<'a>(
     seats: impl IntoIterator<Item = (NodeId, &'a Name)>,

@@ -1,4 +1,4 @@
-//! The shape of a development network, and its genesis.
+//! The parameters (the *shape*) of a development network, and the genesis derived from them.
 
 use crate::accounts::addresses as load_addresses;
 use crate::keys::{ReplicaSecrets, development_seed};
@@ -15,7 +15,7 @@ use smt_types::{
 use std::fmt;
 use std::ops::RangeInclusive;
 
-/// Balance of each printed account, in base units.
+/// The balance of each funded account whose key is printed for the developer, in base units.
 pub const ACCOUNT_AMOUNT: u64 = 1_000_000_000;
 /// Balance of each replica's faucet account, in base units.
 pub const FAUCET_AMOUNT: u64 = 1_000_000_000_000;
@@ -24,8 +24,8 @@ pub const FAUCET_DEFAULT: u64 = 1_000_000;
 /// The faucet's largest payment.
 pub const FAUCET_MAX: u64 = 1_000_000_000;
 
-/// The faucet's default payment on a network with these limits: with prices, enough for 200 units
-/// of storage.
+/// Returns the faucet's default payment on a network with these limits. If there are prices, it is
+/// enough for 200 units of storage.
 #[must_use]
 pub fn faucet_default(limits: &smt_types::Limits) -> u64 {
     limits
@@ -44,11 +44,11 @@ pub struct Shape {
     pub replicas: u8,
     /// The seed of all keys.
     pub seed: u64,
-    /// Length of an epoch, milliseconds.
+    /// The length of an epoch, in milliseconds.
     pub epoch_ms: u32,
     /// Number of load accounts per shard, see [`load_account`](crate::load_account).
     pub accounts: u32,
-    /// Balance of each, in base units.
+    /// The balance of each load account, in base units.
     pub balance: u64,
     /// A random number that distinguishes networks of the same shape and keys; 0 for a reproducible
     /// network.
@@ -57,7 +57,7 @@ pub struct Shape {
     pub public_limits: bool,
     /// Whether it is a closed network.
     pub closed: bool,
-    /// The name and decimals of its money.
+    /// The name and decimals of the network's currency.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub currency: Option<CurrencyText>,
 }
@@ -139,10 +139,10 @@ impl Shape {
 
     /// Allowed committee sizes.
     pub const REPLICAS: &'static [u8] = &[3, 4, 9, 27];
-    /// Allowed epoch lengths, milliseconds.
+    /// The allowed epoch lengths, in milliseconds.
     pub const EPOCH_MS: RangeInclusive<u32> = 100..=60_000;
 
-    /// The level h of the hierarchy.
+    /// Returns the depth h of the shard hierarchy, where the network has 3^h shards.
     #[must_use]
     pub fn level(&self) -> u8 {
         self.shards.checked_ilog(3).and_then(|level| u8::try_from(level).ok()).unwrap_or(0)
@@ -191,7 +191,8 @@ impl Shape {
         NetworkId(u32::from_le_bytes([a, b, c, d]) | 0x8000_0000)
     }
 
-    /// The printed accounts: ten, or one per shard if there are more shards, spread evenly.
+    /// Returns the funded accounts whose keys are printed for the developer. There are ten, or one
+    /// per shard if there are more shards, and they are spread evenly over the shards.
     #[must_use]
     pub fn accounts(&self) -> Vec<DevAccount> {
         let shards: Vec<ShardAddress> = ShardAddress::all(self.level()).collect();
@@ -234,8 +235,9 @@ impl Shape {
         )
     }
 
-    /// The keys among which a shard's account is the first that lives there. In a large network all
-    /// shards share them.
+    /// Returns a deterministic stream of keys. A shard's account is the first key in it whose
+    /// address belongs to that shard. In a network larger than one district (27 shards), all shards
+    /// search the same stream.
     fn candidates(
         &self,
         what: &str,

@@ -1,4 +1,4 @@
-//! Files and locks, with errors that name their path.
+//! File and lock helpers whose errors include the path.
 
 use smt_base::durable;
 use smt_base::output::{Exit, Failure};
@@ -34,7 +34,8 @@ pub(crate) fn try_lock(dir: &Path) -> Result<File, Failure> {
     lock_with(dir, File::try_lock)
 }
 
-/// The same for commands that only read the directory. They do not exclude each other.
+/// Takes a shared lock on a directory, for commands that only read it. Several commands can hold
+/// this lock at once.
 pub(crate) fn try_lock_shared(dir: &Path) -> Result<File, Failure> {
     lock_with(dir, File::try_lock_shared)
 }

@@ -1,17 +1,21 @@
-//! An account's private payments in one network.
+//! The journal of an account's private payments in one network.
+//!
+//! A payment is *open* until a command has printed its outcome. It consists of one or more
+//! *transfers*, which are proven calls to the shielded pool.
 //!
 //! | file | content |
 //! | --- | --- |
-//! | `open` | the payments whose outcome no command has shown, oldest first. It exists only if there are any |
-//! | `keys/<keyed hash of an idempotency key>` | its payment |
+//! | `open` | the open payments, oldest first. The file exists only if there are any |
+//! | `keys/<keyed hash of an idempotency key>` | the payment that was made with that key |
 //!
-//! Each file is a nonce and an XChaCha20-Poly1305 ciphertext, under a key that follows from the
-//! account's private secret. So a stolen disk shows neither payees nor amounts. A command holds the
-//! directory's lock until it has printed its outcome.
+//! Each file holds a nonce and an XChaCha20-Poly1305 ciphertext. The encryption key is derived from
+//! the account's private secret, so a stolen disk reveals neither payees nor amounts. A command
+//! holds the directory's lock until it has printed its outcome.
 //!
-//! An idempotency key names one payment, public or private. So each kind looks for it in the
-//! other's journal, and holds this lock while it makes its own payment. Public payments share the
-//! lock. They lack the private secret, so the names of files follow from the public one.
+//! An idempotency key identifies one payment, whether public or private. Each kind of payment
+//! therefore looks for the key in the other kind's journal, and holds this directory's lock while
+//! it pays. Public payments take the lock in shared mode. They do not have the private secret, so
+//! file names are derived from the secret of the public account.
 
 use crate::files;
 use crate::node::{journals_dir, retry};
@@ -37,30 +41,30 @@ const NONCE_BYTES: usize = 24;
 pub struct Request {
     /// A private address, or the public address that a withdrawal goes to, in lower case.
     pub payee: String,
-    /// `None` for all that the account has.
+    /// The amount to pay, or `None` for the whole private balance.
     pub amount: Option<Amount>,
-    /// Note to the payee.
+    /// A message for the payee.
     pub memo: String,
-    /// All requests with this key stand for one payment.
+    /// All requests with the same idempotency key refer to the same payment.
     pub idempotency_key: Option<String>,
 }
 
-/// A request, and how far it has come. It may take several transfers, one after another.
+/// A request and its progress. A payment may need several transfers, one after another.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Payment {
-    /// Random. It tells equal requests apart.
+    /// A random id that distinguishes equal requests.
     pub(crate) id: [u8; 32],
     pub(crate) request: Request,
-    /// What "all" meant when the first transfer was made. Money that arrives later is not part of
-    /// it.
+    /// For a request to pay everything, the amount that was available at the first transfer. Money
+    /// that arrives later is not included.
     pub(crate) all: Option<Amount>,
-    /// The transfers that have run, what they have paid to the payee, and their fees.
+    /// The number of transfers that have run. The next two fields are their total amount and fees.
     pub(crate) transfers: u32,
     pub(crate) paid: Amount,
     pub(crate) fees: Amount,
-    /// The numbers of the pool's public payments to the payee.
+    /// The sequence numbers of the public payments that the pool has made to the payee.
     pub(crate) withdrawals: Vec<Seq>,
-    /// The transfer that may have left this machine.
+    /// The transfer that may already have been sent, and whose outcome is not known yet.
     pub(crate) pending: Option<Pending>,
     pub(crate) is_complete: bool,
 }
@@ -87,13 +91,13 @@ impl Pending {
 }
 
 impl Payment {
-    /// When its pending transfer expires, in milliseconds since 1970.
+    /// Returns when the pending transfer expires, in milliseconds since 1970.
     pub(crate) fn expires_ms(&self) -> Option<u64> {
         Some(self.pending.as_ref()?.transfer().ok()?.spend.expires_ms())
     }
 
-    /// Counts the pending transfer, which has run. `withdrawal` is the number of its public
-    /// payment.
+    /// Adds the pending transfer to the totals after it has run. If the transfer was a withdrawal,
+    /// `withdrawal` is the sequence number of the resulting public payment.
     pub(crate) fn advance(&mut self, withdrawal: Option<Seq>) -> Result<(), Failure> {
         let Some(Pending { amount, fees, is_last, .. }) = self.pending.take() else {
             return Ok(());
@@ -107,12 +111,12 @@ impl Payment {
     }
 }
 
-/// Keeps private payments from taking the idempotency key of a public one, until the returned lock
-/// is dropped.
+/// Reserves an idempotency key for a public payment. No private payment can use the key until the
+/// returned lock is dropped.
 ///
 /// # Errors
-/// `idempotency_mismatch` if a private payment has the key, or `busy` if one is still being made
-/// after the timeout.
+/// `idempotency_mismatch` if a private payment has used the key, or `busy` if a private payment is
+/// still in progress after the timeout.
 pub fn reserve_key(
     network: &Network,
     seed: &Seed,
@@ -124,8 +128,7 @@ pub fn reserve_key(
     check_unused(&key_file(&dir, seed, idempotency_key)).map(|()| lock)
 }
 
-/// Whether an account has private payments whose outcome no command has shown. It takes no secret
-/// to know that.
+/// Returns whether an account has open private payments. This check needs no secret.
 #[must_use]
 pub fn has_open_payments(network: &Network, owner: &Address) -> bool {
     dir_of(&journals_dir(network), owner).join(OPEN).exists()
@@ -135,6 +138,8 @@ fn dir_of(parent: &Path, owner: &Address) -> PathBuf {
     parent.join(hex::encode(owner.0))
 }
 
+/// Returns the path of the file for an idempotency key. The name is a keyed hash, so that it does
+/// not reveal the idempotency key.
 fn key_file(dir: &Path, public: &Seed, idempotency_key: &str) -> PathBuf {
     let secret = Seed::new(blake3::derive_key("smt-node private journal: name", public.as_bytes()));
     dir.join("keys")
@@ -146,7 +151,8 @@ fn check_unused(key_file: &Path) -> Result<(), Failure> {
         .map_or(Ok(()), |_| Err(key_mismatch("a payment from the private balance")))
 }
 
-/// The refusal of an idempotency key that stands for `other`.
+/// Builds the error for an idempotency key that already belongs to the payment described by
+/// `other`.
 pub(crate) fn key_mismatch(other: &str) -> Failure {
     let text = format!("this idempotency key belongs to {other}; nothing more was paid");
     Failure::text(Exit::Failed, "idempotency_mismatch", text)
@@ -166,7 +172,8 @@ impl Journal {
         Ok(Journal { _lock: Some(files::try_lock(&journal.dir)?), ..journal })
     }
 
-    /// A journal for reading, even while another command pays. Files are replaced atomically.
+    /// Opens the journal for reading without taking the lock. This is safe while another command
+    /// pays, because files are replaced atomically.
     pub(crate) fn unlocked(parent: &Path, seeds: &Seeds) -> Journal {
         Journal {
             dir: dir_of(parent, &address_of(&seeds.public)),
@@ -179,8 +186,8 @@ impl Journal {
         Ok(self.read(&self.dir.join(OPEN))?.unwrap_or_default())
     }
 
-    /// The payment that a request continues: that of its idempotency key, or else an equal open
-    /// one.
+    /// Finds the earlier payment that `request` continues. It is looked up by idempotency key or,
+    /// if the request has none, among the open payments with an equal request.
     pub(crate) fn earlier(&self, request: &Request) -> Result<Option<Payment>, Failure> {
         let Some(key) = &request.idempotency_key else {
             return Ok(self
@@ -204,7 +211,9 @@ impl Journal {
     fn by_key(&self, key: &str) -> Result<Option<Payment>, Failure> {
         let has_key = |payment: &Payment| payment.request.idempotency_key.as_deref() == Some(key);
         let open = self.open_payments()?.into_iter().find(has_key);
-        // A command that was killed between its two writes has sent nothing.
+        // `store` writes the key's file before the `open` file. If an incomplete payment is only in
+        // the key's file, a command was killed between the two writes. That command has sent
+        // nothing, so ignore its payment.
         Ok(open.or(self.read::<Payment>(&self.file_of(key))?.filter(|payment| payment.is_complete)))
     }
 
@@ -221,12 +230,15 @@ impl Journal {
         self.write(&self.dir.join(OPEN), &open)
     }
 
-    /// Closes these payments once their outcome is printed, and holds the lock until then. None of
-    /// them may be pending.
+    /// Returns a handle that marks `payments` as no longer open once their outcome has been
+    /// printed. The handle keeps the journal locked until then. None of the payments may have a
+    /// pending transfer.
     pub(crate) fn closing(self, payments: Vec<Payment>) -> Box<dyn Reported> {
         Box::new(Closing(self, payments))
     }
 
+    /// Removes a payment from the open ones. A complete payment stays in the file of its
+    /// idempotency key. An incomplete one is deleted there too, so that the key can be used again.
     fn close(&self, payment: &Payment) -> Result<(), Failure> {
         if let Some(file) = payment.request.idempotency_key.as_ref().map(|key| self.file_of(key)) {
             if payment.is_complete { self.write(&file, payment)? } else { files::remove(&file)? }

@@ -4,7 +4,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `node` | reads signed state from an endpoint, and submits calls |
-//! | `pool` | the network's pool, which follows from its genesis, and its proving key |
+//! | `pool` | derives the network's pool from the genesis, and fetches its proving key |
 //! | `reader` | fetches and verifies the pool's log |
 //! | `journal` | stores each transfer, encrypted, before it is sent |
 //! | `payer`, `shield` | the rules for transfers and for deposits |
@@ -12,15 +12,15 @@
 //!
 //! Invariants:
 //!
-//! - **Only the pool's log decides**, under a head that the pool's committee has signed. An
-//!   endpoint's answer to a transfer never does.
-//! - **No query depends on the user's notes.** Every wallet fetches the whole log, and a new key
-//!   signs each call, which the pool pays for.
-//! - **A payment has at most one transfer that can still run**, and that one expires within
+//! - **Only the pool's log decides the outcome of a transfer.** The log is verified against a head
+//!   that the pool's committee has signed. An endpoint's answer is never taken as the outcome.
+//! - **No query depends on the user's notes.** Every wallet fetches the whole log. Each call is
+//!   signed with a new key, and the pool pays for its gas.
+//! - **A payment has at most one transfer that can still run**, and that transfer expires within
 //!   minutes.
 //!
-//! A network's directory has `pool/log`, `pool/proving.key`, and in `pool` a journal for each
-//! account.
+//! A network's directory holds `pool/log`, `pool/proving.key`, and one journal per account under
+//! `pool`.
 
 mod files;
 mod journal;

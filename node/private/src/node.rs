@@ -1,4 +1,5 @@
-//! An endpoint, of which only recent signed state is believed.
+//! The connection to an untrusted endpoint. The wallet believes only *signed state*: values that
+//! are proven against a recent snapshot header, which the shard's committee has signed.
 
 use smt_api::error::ErrorKind;
 use smt_api::methods;
@@ -19,35 +20,37 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-/// Pause between two attempts.
+/// The pause between two attempts.
 const PAUSE: Duration = Duration::from_millis(150);
 
-/// How old a signed state may be, beyond two epochs. An older one could hide payments.
+/// Signed state is refused if it is older than this duration plus two epochs, because older state
+/// could hide payments.
 const AGE_MAX: Duration = Duration::from_secs(60);
 
-/// The kind of the failure for a signed state that is too old.
+/// The error kind for signed state that is too old.
 const STALE: &str = "stale_state";
 
-/// The endpoints of a pinned network.
+/// A connection to the endpoints of a network whose genesis the wallet has pinned.
 #[derive(Clone, Debug)]
 pub struct Node {
     pub(crate) remote: Remote,
     pub(crate) network: Network,
     pub(crate) timeout: Duration,
-    /// The newest epoch that it has shown of each shard.
-    shown: RefCell<BTreeMap<ShardAddress, Epoch>>,
+    /// For each shard, the newest epoch for which this connection has returned signed state.
+    newest_epochs: RefCell<BTreeMap<ShardAddress, Epoch>>,
 }
 
-/// An entry of an object's state, as its committee has signed it.
+/// An entry of an object's state, verified against a header that the object's committee has signed.
 pub(crate) struct Signed {
     pub(crate) value: Option<Vec<u8>>,
-    /// The time of that state.
+    /// The time of the signed state, in microseconds since 1970.
     pub(crate) time_us: u64,
 }
 
 impl Node {
-    /// `timeout` limits each wait for the network. The time to prove does not count. On a network
-    /// of value, this prints a warning.
+    /// Wraps a connection, and prints a warning if the network's money has value.
+    ///
+    /// `timeout` limits each wait for the network. Time spent on proving does not count.
     ///
     /// # Errors
     /// The network is closed.
@@ -61,16 +64,16 @@ impl Node {
             say("warning: nobody outside this project has audited the pool's circuit. A flaw \
                  could lose or expose all that is in the pool");
         }
-        Ok(Node { remote, network, timeout, shown: RefCell::default() })
+        Ok(Node { remote, network, timeout, newest_epochs: RefCell::default() })
     }
 
-    /// Its connection.
+    /// Returns the underlying connection.
     #[must_use]
     pub fn remote(&self) -> &Remote {
         &self.remote
     }
 
-    /// Its network.
+    /// Returns the pinned network.
     #[must_use]
     pub fn network(&self) -> &Network {
         &self.network
@@ -82,13 +85,14 @@ impl Node {
         pool_dir(&self.network)
     }
 
-    /// Two epochs, within which a signed state shows what has run.
+    /// Returns the length of two epochs, which is how long a call that has run may take to appear
+    /// in signed state.
     pub(crate) fn lag(&self) -> Duration {
         Duration::from_millis(self.network.genesis().epoch_ms.into()).saturating_mul(2)
     }
 
-    /// Repeats an attempt while it is unfinished, and leaves an endpoint whose signed state is too
-    /// old.
+    /// Retries `attempt` while it fails with `Exit::Unfinished`, until the timeout. Switches to
+    /// another endpoint if the current one serves stale state.
     pub(crate) fn retry<T>(
         &self,
         mut attempt: impl FnMut() -> Result<T, Failure>,
@@ -103,8 +107,8 @@ impl Node {
         retry(self.timeout, || attempt().inspect_err(leave_if_stale))
     }
 
-    /// A value in a recent signed state. Each call sees the state of the one before it, or a later
-    /// one.
+    /// Reads an entry of an object from recent signed state. Successive reads of a shard never go
+    /// back to an older epoch.
     pub(crate) fn signed(&self, object: &Address, key: &[u8]) -> Result<Signed, Failure> {
         let (value, header) = self.remote.object_value(&self.network, object, key)?;
         let time_us = header.dense.time_us;
@@ -113,21 +117,26 @@ impl Node {
         if age > AGE_MAX.saturating_add(self.lag()) {
             return Err(stale(&format!("is {} old by this machine's clock", duration(age))));
         }
-        if self.shown.borrow().get(&header.shard).is_some_and(|newest| header.epoch < *newest) {
+        if self
+            .newest_epochs
+            .borrow()
+            .get(&header.shard)
+            .is_some_and(|newest| header.epoch < *newest)
+        {
             return Err(stale("is older than one that it has just shown"));
         }
-        self.shown.borrow_mut().insert(header.shard, header.epoch);
+        self.newest_epochs.borrow_mut().insert(header.shard, header.epoch);
         Ok(Signed { value, time_us })
     }
 
-    /// A number that the first shard keeps under the address of zeros, in a signed state. A missing
-    /// row stands for 0.
+    /// Reads, from signed state, a number that the first shard stores under the all-zero address. A
+    /// missing row counts as 0.
     pub(crate) fn shard_row<T: Canonical + Default>(&self, key: u8) -> Result<T, Failure> {
         let value = self.signed(&Address::default(), &[key])?.value;
         Ok(value.and_then(|bytes| T::from_bytes(&bytes, bytes.len()).ok()).unwrap_or_default())
     }
 
-    /// The node's word on a getter that takes one number.
+    /// Calls a getter that takes one number. The answer is not verified.
     pub(crate) fn read(
         &self,
         object: &Address,
@@ -141,9 +150,11 @@ impl Node {
         Ok(self.retry(|| self.remote.call::<methods::ReadObject>(&request))?.answer.0)
     }
 
-    /// Submits a transfer with a new key. The call's expiry follows from the time of a signed
-    /// state, because this machine's clock could identify it. The pool pays, because the purchase
-    /// of a key's gas would identify the user too.
+    /// Submits a transfer in a call that is signed with a new key.
+    ///
+    /// The call's expiry is computed from `time_us`, the time of signed state, because the local
+    /// clock could identify this machine. The pool pays for the gas, because buying gas for the key
+    /// would also identify the user.
     pub(crate) fn submit(
         &self,
         pool: Address,
@@ -177,9 +188,11 @@ fn pool_dir(network: &Network) -> PathBuf {
     network.dir().join("pool")
 }
 
-/// The directory of the private journals. A transfer stays valid across a restart of the network,
-/// so they stay with the network that has founded the pool. The copy of the log does not, because a
-/// restart can lose its last entries.
+/// Returns the directory of the private journals.
+///
+/// A transfer stays valid across a restart of the network, so the journals remain in the directory
+/// of the network that founded the pool. The wallet's copy of the log is not shared in this way,
+/// because a restart can lose the log's last entries.
 pub(crate) fn journals_dir(network: &Network) -> PathBuf {
     let founder = network.genesis().pool_origin(network.hash()).network.network;
     if founder == network.id() {
@@ -189,7 +202,7 @@ pub(crate) fn journals_dir(network: &Network) -> PathBuf {
     }
 }
 
-/// Repeats an attempt while it is unfinished, until the timeout.
+/// Retries `attempt` while it fails with `Exit::Unfinished`, until the timeout.
 pub(crate) fn retry<T>(
     timeout: Duration,
     mut attempt: impl FnMut() -> Result<T, Failure>,
@@ -205,8 +218,9 @@ pub(crate) fn retry<T>(
     }
 }
 
-/// An endpoint can make the preparation of a payment fail, so such a failure must not look like the
-/// end of an earlier payment.
+/// Marks a failure that happened while preparing a payment as unfinished. An earlier command may
+/// have sent the same payment, and an endpoint can provoke such a failure at will. So the user must
+/// not conclude from it that the payment has failed for good.
 pub(crate) fn before_payment(mut failure: Failure) -> Failure {
     failure.message.push_str("\nthis command has sent nothing, but an earlier one may have");
     failure.exit = Exit::Unfinished;

@@ -1,17 +1,21 @@
-//! The rules for payments from the pool.
+//! The rules for payments from the shielded pool.
 //!
-//! 1. A request continues the payment with its idempotency key, or else an equal payment whose
-//!    outcome no command has shown.
-//! 2. A transfer is stored before it leaves the process. It is sent until signed state shows that
-//!    it has run, that another one has spent one of its notes, or that it has expired.
-//! 3. Only then is the payment's next transfer made. There are several if notes have to be merged,
-//!    or if all are withdrawn.
-//! 4. A command sends only the transfers of its own payment. The user may have paid an earlier bill
-//!    in another way.
+//! A *payment* is what the user asks for. It consists of one or more *transfers*, each of which
+//! spends notes and carries a proof. A payment is *open* until a command has printed its outcome.
+//!
+//! 1. A request continues the payment with the same idempotency key or, if it has no key, an equal
+//!    open payment.
+//! 2. A transfer is stored before it leaves the process. It is resent until signed state proves
+//!    that it has run, that another transfer has spent one of its notes, or that it has expired.
+//! 3. Only then is the payment's next transfer made. A payment needs several transfers if notes
+//!    have to be merged, or if all notes are withdrawn.
+//! 4. A command sends only the transfers of its own payment, because the user may have paid an
+//!    earlier bill in another way.
 //!
 //! An endpoint could claim that a transfer has failed, and submit it later. So a refusal leaves the
-//! payment open, also one for lack of gas or from a gateway's trial. Each attempt has a new key, so
-//! it does not matter whether an earlier one has used its seq.
+//! payment open, even if the reason is a lack of gas or a failed trial run at the gateway. Each
+//! attempt is signed with a new key, so it does not matter whether an earlier attempt has used up
+//! its sequence number.
 
 use crate::journal::{Journal, Payment, Pending, Request, key_mismatch};
 use crate::node::{Node, not_shown};
@@ -29,35 +33,36 @@ use smt_wallet::IntoFailure;
 use smt_wallet::secret::{Seeds, random};
 use std::time::{Duration, Instant};
 
-/// Most transfers that one command makes for a payment. Strangers can send an account any number of
-/// small notes.
+/// The maximum number of transfers that one command makes for a payment. A limit is needed because
+/// anybody can send an account any number of small notes.
 const TRANSFERS_MAX: usize = 256;
 
-/// How long an acknowledged transfer may be overdue in the log before it is submitted again.
+/// A transfer that an endpoint has acknowledged should appear in the pool's signed log within two
+/// epochs. If it is still missing this much later, it is submitted again.
 const OVERDUE_MAX: Duration = Duration::from_secs(2);
 
-/// The refusals of a pool that has no room for new notes.
+/// The error kinds with which a pool reports that it has no room for new notes.
 const FULL: [&str; 2] = ["state_full", "tree_full"];
 
-/// The kinds of failure which promise that a payment will never happen.
+/// The error kinds `SUPERSEDED` and `EXPIRED` promise the user that a payment will never happen.
 const SUPERSEDED: &str = "superseded";
 const EXPIRED: &str = "expired";
 
-/// What becomes of a payment whose transfer of an earlier command has expired.
+/// What to do with a payment if the transfer that an earlier command made for it has expired.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum IfExpired {
-    /// The user has asked for this very payment again.
+    /// Make a new transfer, because the user has requested this same payment again.
     Renew,
     GiveUp,
 }
 
-/// One command's work on an account's private payments. It holds the account's lock.
+/// Makes an account's private payments for one command, while holding the account's lock.
 pub struct Payer<'a> {
     node: &'a Node,
     pool: Pool,
     named: &'a NetworkPool,
     key: SpendingKey,
-    /// The public account of the same key.
+    /// The address of the public account that belongs to the same wallet key.
     owner: Address,
     journal: Journal,
     reader: Reader<'a>,
@@ -68,7 +73,7 @@ impl<'a> Payer<'a> {
     /// Waits for the account's lock, and fetches the pool's log.
     ///
     /// # Errors
-    /// `busy`, or the node does not show the log.
+    /// `busy` if another command keeps the lock, or the node does not serve the log.
     pub fn new(
         node: &'a Node,
         named: &'a NetworkPool,
@@ -85,11 +90,11 @@ impl<'a> Payer<'a> {
         Ok(Payer { node, pool, named, key, owner, journal, reader, prover: None })
     }
 
-    /// Makes a payment, or continues the one that the request stands for. With `again`, an equal
-    /// open payment is another one.
+    /// Makes a payment, or continues the earlier one that matches `request`. With `again`, a
+    /// request without an idempotency key starts a new payment even if an equal one is open.
     ///
     /// # Errors
-    /// While the payment can still happen, the exit code says that it is unfinished.
+    /// As long as the payment can still happen, the error has the exit code `Exit::Unfinished`.
     pub fn pay(mut self, request: Request, again: bool) -> Result<Report, Failure> {
         let earlier =
             self.journal.earlier(&request)?.filter(|_| !again || request.idempotency_key.is_some());
@@ -127,6 +132,7 @@ impl<'a> Payer<'a> {
         report::finished(&self.pool, outcomes, self.journal)
     }
 
+    /// Fails if the idempotency key has an invalid length, or if a public payment has used it.
     fn check_idempotency_key(&self, key: &str) -> Result<(), Failure> {
         if !(1..=MAX_KEY_BYTES).contains(&key.len()) {
             let text = format!("an idempotency key has 1 to {MAX_KEY_BYTES} bytes");
@@ -139,12 +145,14 @@ impl<'a> Payer<'a> {
         })
     }
 
-    /// Fails for good only if none of the payment's transfers can still run.
+    /// Drives a payment to completion. An error is final only if none of the payment's transfers
+    /// can still run; otherwise it is marked as unfinished.
     fn complete(&mut self, payment: &mut Payment, if_expired: IfExpired) -> Result<(), Failure> {
         self.make_transfers(payment, if_expired).map_err(|mut failure| {
             if payment.pending.is_some() || payment.is_complete {
                 failure.exit = Exit::Unfinished;
-                // An endpoint can answer with any kind.
+                // The error kind may come from the untrusted endpoint. Replace the two kinds that
+                // would promise the user that the payment will never happen.
                 if [SUPERSEDED, EXPIRED].contains(&failure.kind.as_str()) {
                     "outcome_unknown".clone_into(&mut failure.kind);
                 }
@@ -166,15 +174,20 @@ impl<'a> Payer<'a> {
         })
     }
 
+    /// Makes and delivers one transfer after another, until the payment is complete or cannot
+    /// continue.
     fn make_transfers(
         &mut self,
         payment: &mut Payment,
         if_expired: IfExpired,
     ) -> Result<(), Failure> {
-        // Since the earlier command, the user may have made this payment in another way.
+        // First find out the outcome of any transfer that an earlier command has left pending. If
+        // that transfer can no longer run, the payment may end here instead of getting a new
+        // transfer, because the user may have paid in another way meanwhile.
         let (expires_ms, status) = (payment.expires_ms(), self.settle(payment)?);
-        // Even if its last transfer has run, a payment that needs further ones ends at the time
-        // that the user was told.
+        // The user was told that the payment can be dropped once its pending transfer expires. So
+        // after that time the payment counts as late, even if that transfer has run and further
+        // transfers are needed.
         let is_late = status == Status::Expired
             || expires_ms.is_some_and(|ms| ms <= self.reader.state.time_us / 1_000);
         let end = match status {
@@ -192,8 +205,8 @@ impl<'a> Payer<'a> {
                     format!("{why}, so it will never happen; sending it again makes a new payment");
                 return Err(Failure::text(Exit::Failed, kind, text));
             }
-            // Only a withdrawal of everything pays in parts. Its idempotency key must not pay
-            // again.
+            // Only a withdrawal of everything pays in parts. Mark it as complete, so that reusing
+            // its idempotency key cannot pay again.
             say(&format!("{why}, so it ends with what it has paid"));
             payment.is_complete = true;
         }
@@ -218,7 +231,8 @@ impl<'a> Payer<'a> {
         Err(Failure::text(Exit::Unfinished, "unfinished", text))
     }
 
-    /// The payment's next transfer, or `None` if it has withdrawn all notes.
+    /// Builds and proves the payment's next transfer. Returns `None` if the payment has already
+    /// withdrawn all notes.
     fn prove_next(&mut self, payment: &mut Payment) -> Result<Option<Pending>, Failure> {
         let account = self.reader.log.scan(&self.key.viewing_key());
         let order = self.order(payment, &account)?;
@@ -241,24 +255,31 @@ impl<'a> Payer<'a> {
         Ok(Some(Pending { transfer, amount: draft.amount, fees: draft.fees, is_last }))
     }
 
+    /// Translates the payment's request into an order for its next transfer: a private payment, a
+    /// withdrawal of an amount, or a withdrawal of whole notes.
     fn order(&self, payment: &mut Payment, account: &Account) -> Result<Order, Failure> {
         let Request { payee, amount, memo, .. } = payment.request.clone();
         if let Ok((_, payee)) = PrivateAddress::parse(&payee) {
-            let amount =
-                amount.unwrap_or_else(|| *payment.all.get_or_insert_with(|| self.all(account)));
+            let amount = amount.unwrap_or_else(|| {
+                *payment.all.get_or_insert_with(|| self.max_private_amount(account))
+            });
             return Ok(Order::Send { payee, amount, memo });
         }
         let (_, payee) = Address::parse(&payee)
             .map_err(|error| Failure::new(Exit::Failed, ErrorKind::BadAddress.word(), &error))?;
-        Ok(match amount.or_else(|| self.rest(payment, account)) {
+        Ok(match amount.or_else(|| self.remaining_withdrawal(payment, account)) {
             Some(amount) => Order::Withdraw { payee, amount, memo },
             None => Order::Exit { payee, memo },
         })
     }
 
-    /// What a withdrawal of everything has left to pay, if new notes have arrived and an exit would
-    /// take more than that.
-    fn rest(&self, payment: &mut Payment, account: &Account) -> Option<Amount> {
+    /// Keeps a request to withdraw everything from taking notes that arrived after the withdrawal
+    /// began.
+    ///
+    /// Such a withdrawal normally uses *exits*, which are transfers that withdraw whole notes. If
+    /// the next exit would take more than is left of the original balance, this returns the exact
+    /// amount to withdraw instead. It returns `None` if an exit can be used.
+    fn remaining_withdrawal(&self, payment: &mut Payment, account: &Account) -> Option<Amount> {
         let left = payment
             .all
             .get_or_insert(account.balance())
@@ -268,15 +289,15 @@ impl<'a> Payer<'a> {
             .then(|| left.after_paying(self.pool.transfer_fee(), self.pool.fee).unwrap_or_default())
     }
 
-    /// The most that a private payee can get. It is at least 1, so that an empty account is refused
-    /// like any other that has too little.
-    fn all(&self, account: &Account) -> Amount {
+    /// Returns the largest amount that a private payee can receive. The result is at least 1, so
+    /// that an empty account gets the usual error about insufficient funds.
+    fn max_private_amount(&self, account: &Account) -> Amount {
         let fee = self.pool.transfer_fee();
         account.spendable(fee).checked_sub(fee).unwrap_or_default().max(Amount(1))
     }
 
-    /// Brings the pending transfer, if there is one, to its outcome. The journal need not record
-    /// that, because the log does.
+    /// Delivers the pending transfer, if there is one, and applies its outcome to `payment`. The
+    /// journal need not be updated, because the pool's log records the outcome.
     fn settle(&mut self, payment: &mut Payment) -> Result<Status, Failure> {
         let status = payment
             .pending
@@ -289,8 +310,9 @@ impl<'a> Payer<'a> {
         Ok(status)
     }
 
-    /// Sends a transfer until the log shows that it is no longer open. An endpoint may drop what it
-    /// has acknowledged, and a second copy is harmless, because it spends the same notes.
+    /// Submits a transfer repeatedly until the pool's log shows its outcome. An endpoint may drop a
+    /// transfer that it has acknowledged, and a second copy is harmless because it spends the same
+    /// notes.
     fn deliver(&mut self, pending: &Pending) -> Result<Status, Failure> {
         let transfer = pending.transfer()?;
         let patience = self.node.lag().saturating_add(OVERDUE_MAX);
@@ -312,10 +334,12 @@ impl<'a> Payer<'a> {
     }
 }
 
-/// Says what the user can do about a failed submission.
+/// Adds advice for the user to a failed submission. Returns `Ok` if the caller should just wait for
+/// signed state.
 fn explain(failure: Failure) -> Result<(), Failure> {
-    // These come from admission or from the run. The node's advice to pay with one's own gas would
-    // identify the user.
+    // The gas errors can arise when the call is admitted or when it runs. The node's message
+    // advises callers to pay with their own gas, which would identify the user, so replace the
+    // message.
     let (exit, text) = match failure.kind.as_str() {
         "no_gas" => (
             Exit::Failed,
@@ -325,8 +349,8 @@ fn explain(failure: Failure) -> Result<(), Failure> {
         "rate_used_up" => {
             (Exit::Unfinished, "its callers have used up its rate of gas for the moment")
         }
-        // The call expires with its transfer, and a signed state will soon show whether that has
-        // run.
+        // The call expires no later than its transfer, and signed state will soon show whether the
+        // transfer has run.
         "operation_expired" | "outcome_unknown" => return Ok(()),
         _ if failure.fields.contains_key("refused") => return unless_decided(&failure),
         _ => return Err(failure),
@@ -338,8 +362,10 @@ fn explain(failure: Failure) -> Result<(), Failure> {
     ))
 }
 
-/// `spent` and `expired` are no errors, because a signed state will soon show whether this very
-/// transfer has run.
+/// Turns the pool's refusal of a transfer into an error with advice.
+///
+/// The refusals `spent` and `expired` return `Ok`, because an earlier copy of the same transfer may
+/// have run. Signed state will soon show whether it has.
 fn unless_decided(failure: &Failure) -> Result<(), Failure> {
     let advice = match failure.kind.as_str() {
         "spent" | "expired" => return Ok(()),

@@ -1,5 +1,7 @@
-//! The network's pool. Its address follows from its program and its terms, and those follow from
-//! the genesis. So the object at that address is the right one, no matter who has created it.
+//! The network's shielded pool.
+//!
+//! The pool's address is derived from its program and its terms, which the genesis determines. So
+//! the object at that address is the right one, no matter who has created it.
 
 use crate::files;
 use crate::node::{Node, before_payment, not_shown};
@@ -14,21 +16,22 @@ use smt_pool::{
 };
 use smt_types::Address;
 
-/// A wallet pays the price that storage has after so many more units, so that a purchase by
-/// somebody else rarely makes its fee too low.
+/// The wallet's safety margin on the storage fee, in units of storage. The price of storage rises
+/// as units are sold, so a purchase by somebody else could make the wallet's fee too low. The
+/// wallet therefore pays the price that applies after this many more units are sold.
 const UNITS_AHEAD: u32 = 16;
 
 /// The pool that a genesis names. It lives in the first shard, and may not have been created yet.
 #[derive(Clone, Debug)]
 pub struct NetworkPool {
-    /// Its object.
+    /// The address of the pool's object.
     pub address: Address,
-    /// The argument of its `init`.
+    /// The pool's terms, which are the argument of its `init` method.
     pub terms: Terms,
 }
 
 impl NetworkPool {
-    /// The pool of the node's network. It asks the node nothing.
+    /// Derives the pool from the network's genesis, without any request to the node.
     ///
     /// # Errors
     /// `no_pool` if the genesis names none, `other_program` if this release cannot use it, or
@@ -54,7 +57,7 @@ impl NetworkPool {
         Ok(pool)
     }
 
-    /// Whether it has been created, by the node's word.
+    /// Asks the node whether the pool has been created. The answer is not verified.
     ///
     /// # Errors
     /// The node does not answer.
@@ -66,8 +69,8 @@ impl NetworkPool {
         }
     }
 
-    /// Its head in the newest signed state, and the time of that state. It fails until the pool is
-    /// there with its whole proving key.
+    /// Returns the head of the pool's log in the newest signed state, and the time of that state in
+    /// microseconds. Fails until the pool exists and its whole proving key has been uploaded.
     pub(crate) fn head(&self, node: &Node) -> Result<(Head, u64), Failure> {
         let signed = node.signed(&self.address, HEAD_KEY)?;
         let head = signed.value.and_then(|value| Head::from_bytes(&value).ok());
@@ -75,13 +78,16 @@ impl NetworkPool {
         Ok((head.ok_or_else(|| not_shown("the pool with its proving key"))?, signed.time_us))
     }
 
-    /// The pool with the fees that follow from the signed price of storage.
+    /// Returns the pool with its current fees, which are computed from the price of storage in
+    /// signed state.
     pub(crate) fn priced(&self, node: &Node) -> Result<Pool, Failure> {
         let mut doublings = 0;
         if let Some(prices) = node.network.genesis().limits.prices {
             let in_use: u32 = node.retry(|| node.shard_row(UNITS_KEY))?;
             let ahead = in_use.saturating_add(UNITS_AHEAD).min(prices.units_max.saturating_sub(1));
-            // A restart can change the network's prices, but the pool keeps its terms.
+            // The pool's fee is the unit price in its terms, doubled some number of times. A
+            // restart can change the network's prices but not those terms, so count the doublings
+            // that reach the network's current price.
             let factor = price_of(&prices, ahead, 1)
                 .map(|price| price.0.div_ceil(self.terms.unit_price.max(1)));
             let power =
@@ -100,7 +106,7 @@ impl NetworkPool {
         VerifyingKey::read(&self.terms.key).map_err(bad_key)
     }
 
-    /// A prover with the pool's key. The wallet fetches that key once, and keeps it.
+    /// Returns a prover with the pool's proving key. The key is fetched once and then kept on disk.
     pub(crate) fn prover(&self, node: &Node) -> Result<Prover, Failure> {
         if node.network.genesis().pool.is_none() {
             return Prover::development().map_err(bad_key);

@@ -1,4 +1,5 @@
-//! Fetches the pool's log, and verifies it against a signed head.
+//! Fetches the shielded pool's log, and verifies it against a *head*: the length and digest of the
+//! log in state that the pool's committee has signed.
 
 use crate::files;
 use crate::node::{Node, before_payment, not_shown, stale};
@@ -10,15 +11,16 @@ use smt_pool::{Data as _, ENTRIES, Entry, Head, Log, Pool, Status, Transfer};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-/// Time between two reports of progress.
+/// The interval between progress reports.
 const PROGRESS: Duration = Duration::from_secs(2);
 
-/// A command fetches at least so many of the newest entries, even if the wallet has them.
+/// The minimum number of recent entries that a command fetches, even if the wallet already has
+/// them.
 const FETCHED_MIN: usize = 512;
 
 const OLDER: &str = "is older than one that this wallet has seen";
 
-/// The pool's log and its fees, for a command that pays.
+/// Fetches the pool's log and current fees, for a command that is about to pay.
 pub(crate) fn open_for_payment<'a>(
     node: &'a Node,
     pool: &'a NetworkPool,
@@ -27,24 +29,24 @@ pub(crate) fn open_for_payment<'a>(
     opened.map_err(before_payment)
 }
 
-/// Where a wallet that has `stored` of `all` entries begins to fetch.
+/// Returns the index from which to fetch, when the wallet has `stored` of the log's `all` entries.
 ///
-/// A wallet's copy often ends with its own entry, so asking for the next one would name the user.
-/// It goes back by one or two whole blocks instead. Their length is a power of two, so the request
-/// shows only roughly how long the wallet has been away.
+/// The wallet's copy often ends with the user's own entry, so requesting the next one would
+/// identify the user. The request starts one or two whole blocks earlier instead. The block length
+/// is a power of two, so the endpoint learns only roughly how long the wallet has been away.
 fn first_to_fetch(stored: usize, all: usize) -> usize {
     let block = all.saturating_sub(stored).max(FETCHED_MIN).next_power_of_two();
     all.saturating_sub(all.checked_rem(block).unwrap_or(0)).saturating_sub(block)
 }
 
-/// What a signed state says about the pool.
+/// The pool's head and the time, as read from signed state.
 #[derive(Clone, Debug)]
 pub(crate) struct State {
     pub(crate) head: Head,
-    /// The time of the state.
+    /// The time of the signed state, in microseconds since 1970.
     pub(crate) time_us: u64,
-    /// No call that the head lacks can run at an earlier time. The log's time stands still while a
-    /// shard is idle.
+    /// The time of the shard's log, in microseconds. A call that the head does not cover yet can
+    /// only run at this time or later. The log's time does not advance while the shard is idle.
     log_time_us: u64,
 }
 
@@ -59,7 +61,9 @@ pub(crate) struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// If the node knows entries that are not signed yet, this waits for them. So a payee sees a
+    /// Loads the wallet's copy of the log and brings it up to date.
+    ///
+    /// If the node has entries that are not signed yet, this waits for them, so that a payee sees a
     /// payment as soon as its payer does.
     pub(crate) fn open(node: &'a Node, pool: &'a NetworkPool) -> Result<Reader<'a>, Failure> {
         let source = Source { node, pool };
@@ -69,14 +73,14 @@ impl<'a> Reader<'a> {
         let (seen, state) = (stored.len(), node.retry(|| source.state(0))?);
         stored.truncate(first_to_fetch(seen, state.head.entries as usize));
         let log = match source.extend(&stored, &state.head, seen) {
-            // The fault may be in the copy.
+            // The wallet's copy may be the cause of the failure, so fetch the whole log.
             Err(failure) if failure.exit == Exit::Failed && !stored.is_empty() => {
                 source.extend(&[], &state.head, 0)?
             }
             log => log?,
         };
-        // A confirmed read also moves the log's time, so that the next signed state shows what has
-        // expired.
+        // Ask for entries beyond the signed head. This is a confirmed read, which also advances the
+        // time of the shard's log, so the next signed state shows which transfers have expired.
         let unsigned = source.page(state.head.entries, Some(ReadMode::Confirmed))?;
         let (known, mut reader) = (
             log.entries().len().saturating_add(unsigned.len()),
@@ -92,12 +96,14 @@ impl<'a> Reader<'a> {
                 }
             })?;
         }
-        // This comes last, and is not repeated. Otherwise an endpoint could offer one old head
-        // after another, and see where the copy ends.
+        // Refuse a head that is older than the wallet's copy of the log, but only here at the end,
+        // and without a retry. Otherwise an endpoint could offer one old head after another and
+        // watch which of them the wallet refuses. That would reveal where the copy ends, and so
+        // identify the user.
         if reader.log.entries().len() < seen { Err(stale(OLDER)) } else { Ok(reader) }
     }
 
-    /// Moves on to the newest signed head.
+    /// Extends the log to the newest signed head.
     pub(crate) fn refresh(&mut self) -> Result<(), Failure> {
         let seen = self.log.entries().len();
         let state = self.source.state(seen)?;
@@ -109,7 +115,7 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    /// What has become of a transfer.
+    /// Returns the status of a transfer according to the verified log.
     pub(crate) fn status(&self, transfer: &Transfer) -> Status {
         self.log.status(transfer, self.state.log_time_us / 1_000)
     }
@@ -125,9 +131,11 @@ impl Source<'_> {
         self.node.dir().join("log")
     }
 
+    /// Reads the pool's head and the time from signed state. Fails if the head covers fewer entries
+    /// than the `seen` entries that the wallet already knows.
     fn state(&self, seen: usize) -> Result<State, Failure> {
-        // The time comes first. Otherwise a transfer could run between the two states, and be taken
-        // for an expired one.
+        // Read the time before the head. Otherwise a transfer could run between the two reads and
+        // be mistaken for an expired one.
         let log_time_us = self.node.shard_row(TIME_KEY)?;
         let (head, time_us) = self.pool.head(self.node)?;
         if (head.entries as usize) < seen {
@@ -136,8 +144,8 @@ impl Source<'_> {
         Ok(State { head, time_us, log_time_us })
     }
 
-    /// Fetches the entries between `known` and the head, and verifies all. It stores them if they
-    /// are more than the `stored` ones.
+    /// Fetches the entries between `known` and `head`, and verifies the whole log. Saves the log to
+    /// disk if it has more than `stored` entries.
     fn extend(&self, known: &[Entry], head: &Head, stored: usize) -> Result<Log, Failure> {
         let (mut entries, mut reported) = (known.to_vec(), Instant::now());
         while let Some(from) = u32::try_from(entries.len()).ok().filter(|from| *from < head.entries)

@@ -1,4 +1,4 @@
-//! What the commands print.
+//! The text and JSON that the commands for private payments print.
 
 use crate::journal::{Journal, Payment, Pending, Request};
 use crate::node::{Node, journals_dir};
@@ -16,13 +16,13 @@ use std::time::{Duration, UNIX_EPOCH};
 
 const VERIFIED: &str = "final; verified in the pool's signed state";
 
-/// The last second that RFC 3339 can write.
+/// The last second that RFC 3339 can represent.
 const TIME_MAX: Duration = Duration::from_secs(253_402_300_799);
 
-/// The pool's terms, and how much it is used.
+/// Reports the pool's terms and usage.
 ///
 /// # Errors
-/// No signed state shows the pool.
+/// The pool does not appear in signed state.
 pub fn pool(node: &Node, named: &NetworkPool) -> Result<Report, Failure> {
     let ((head, _), pool, key) =
         (node.retry(|| named.head(node))?, named.priced(node)?, named.verifying_key()?);
@@ -48,11 +48,11 @@ pub fn pool(node: &Node, named: &NetworkPool) -> Result<Report, Failure> {
     Ok(Report::new(human, json))
 }
 
-/// An account's private balance. With the owner's secrets, it also lists this wallet's payments
-/// that can still take money from it.
+/// Reports an account's private balance. If `owner` is given, the report also lists this wallet's
+/// open payments that can still reduce the balance.
 ///
 /// # Errors
-/// The node does not show the log, or the journal is damaged.
+/// The node does not serve the log, or the journal is damaged.
 pub fn balance(
     node: &Node,
     pool: &NetworkPool,
@@ -88,8 +88,8 @@ pub fn balance(
     Ok(Report::new(lines(all), json))
 }
 
-/// A line and a JSON object for each private payment whose outcome no command has shown. It asks no
-/// node.
+/// Returns a line of text and a JSON object for each private payment whose outcome has not been
+/// printed yet. This reads only the local journal.
 ///
 /// # Errors
 /// The journal is damaged.
@@ -113,15 +113,15 @@ fn open_payment(payment: &Payment) -> (String, Value) {
     (format!("a private payment of {}{until}", terms(&payment.request)), json)
 }
 
-/// When a payment's pending transfer expires.
+/// Formats the time at which a payment's pending transfer expires.
 pub(crate) fn expiry(payment: &Payment) -> Option<String> {
     payment.expires_ms().map(Duration::from_millis).map(time)
 }
 
-/// All that an account has done in the pool, newest first.
+/// Reports an account's history in the pool, newest first.
 ///
 /// # Errors
-/// The node does not show the log.
+/// The node does not serve the log.
 pub fn history(node: &Node, pool: &NetworkPool, key: &ViewingKey) -> Result<Report, Failure> {
     let history = Reader::open(node, pool)?.log.scan(key).history;
     let (texts, entries): (Vec<_>, Vec<_>) =
@@ -171,7 +171,7 @@ fn time(since_1970: Duration) -> String {
     .to_string()
 }
 
-/// Names the fees before anything is signed or proven.
+/// Tells the user the fees, before anything is signed or proven.
 pub(crate) fn announce_fees(pool @ Pool { fee, .. }: &Pool) {
     if *fee > Amount::ZERO {
         say(&format!(
@@ -198,7 +198,7 @@ pub(crate) fn shielded(node: &Node, pool: &Pool, sent: &Sent, note: Amount) -> R
     Report::new(human, json)
 }
 
-/// The ids of the public payments that the pool has made for a payment.
+/// Returns the ids of the public payments by which the pool has paid out a withdrawal.
 fn ids(pool: &Pool, payment: &Payment) -> Vec<String> {
     payment
         .withdrawals
@@ -207,8 +207,8 @@ fn ids(pool: &Pool, payment: &Payment) -> Vec<String> {
         .collect()
 }
 
-/// A complete payment, and whether an earlier command has begun it. `left` is the balance after a
-/// payment of everything.
+/// Reports a completed payment. `is_resumed` tells whether an earlier command began it, and `left`
+/// is the remaining balance after a request to pay everything.
 pub(crate) fn paid(
     node: &Node,
     pool: &Pool,
@@ -249,7 +249,8 @@ pub(crate) fn paid(
     Report::new(human, json)
 }
 
-/// The outcomes of open payments. Those that have ended are closed once this is printed.
+/// Reports the outcomes of the open payments. Payments that have ended are closed in the journal
+/// once the report is printed.
 pub(crate) fn finished(
     pool: &Pool,
     outcomes: Vec<(Payment, Result<(), Failure>)>,

@@ -1,5 +1,7 @@
-//! A deposit: a public payment to the pool, whose memo hides the owner of the new note. The public
-//! wallet's rules and journal apply.
+//! Deposits into the shielded pool.
+//!
+//! A deposit is a public payment to the pool, whose memo hides the owner of the new note. It
+//! follows the rules of the public wallet and is recorded in the public journal.
 
 use crate::journal::Journal;
 use crate::node::{Node, before_payment};
@@ -19,12 +21,13 @@ use std::time::Duration;
 /// What the user wants to move into the pool.
 #[derive(Clone, Debug)]
 pub struct Deposit {
-    /// `None` for the whole public balance, less the network's fee. The pool takes its storage fee
-    /// from it.
+    /// The amount, or `None` for the whole public balance less the network's fee. The pool deducts
+    /// its storage fee from this amount.
     pub amount: Option<Amount>,
-    /// All requests with this key stand for one payment.
+    /// All requests with the same idempotency key refer to the same payment.
     pub idempotency_key: Option<String>,
-    /// How far back to search for a payment that another device has made with that key.
+    /// How far back to search for a payment that another device has made with the same idempotency
+    /// key.
     pub idempotency_period: Duration,
     /// Pay again even if an equal deposit is unfinished.
     pub again: bool,
@@ -33,19 +36,21 @@ pub struct Deposit {
 /// Makes or continues a deposit, and waits for the pool's verified answer.
 ///
 /// # Errors
-/// `deposit_too_small`, the pool's refusal, and those of a public payment; or no signed state shows
-/// the pool.
+/// `deposit_too_small`, a refusal by the pool, or any error of a public payment. It also fails if
+/// the pool does not appear in signed state.
 pub fn shield(
     node: &Node,
     named: &NetworkPool,
     seeds: &Seeds,
     deposit: &Deposit,
 ) -> Result<Report, Failure> {
-    // Otherwise two commands could choose two memos for one idempotency key, or one memo for two
-    // deposits.
+    // Without the lock, two commands could choose different memos for one idempotency key, or the
+    // same memo for two deposits.
     let lock =
         node.retry(|| Journal::try_lock(&crate::node::journals_dir(node.network()), seeds))?;
-    // Only for a new deposit, or an unreadable private journal would make an open one look failed.
+    // Look for the idempotency key in the private journal only if the public journal does not have
+    // it, which means that the deposit is new. Otherwise an unreadable private journal would make
+    // an unfinished deposit look as if it had failed.
     let public = node.network.journal(smt_wallet::address_of(&seeds.public));
     if let Some(key) = &deposit.idempotency_key
         && public.by_key(key).map_err(IntoFailure::into_failure)?.is_none()
@@ -56,7 +61,7 @@ pub fn shield(
         node.retry(|| named.head(node)).and_then(|_| named.priced(node)).map_err(before_payment)?;
     let key = SecretKey::from_seed(*seeds.public.as_bytes());
     let request = deposit.request(node, &pool, seeds)?;
-    // A payment that is continued pays the fee that its memo names.
+    // A resumed deposit pays the fee that is recorded in its memo, not the current one.
     let named_in_memo = smt_pool::Deposit::from_memo(&String::from_utf8_lossy(&request.memo));
     let pool =
         Pool { doublings: named_in_memo.map_or(pool.doublings, |memo| memo.doublings), ..pool };
@@ -95,7 +100,8 @@ pub fn shield(
 }
 
 impl Deposit {
-    /// Memos are random, so a request that continues a payment takes that payment's memo.
+    /// Builds the public payment request. Memos are random, so a request that continues an earlier
+    /// payment reuses that payment's memo.
     fn request(&self, node: &Node, pool: &Pool, seeds: &Seeds) -> Result<Request, Failure> {
         let (payer, key) = (
             smt_wallet::address_of(&seeds.public),
@@ -127,6 +133,8 @@ impl Deposit {
         })
     }
 
+    /// Finds the earlier public payment that this deposit continues. That is the payment with the
+    /// same idempotency key or, without a key, an equal deposit that is still open.
     fn earlier(
         &self,
         node: &Node,

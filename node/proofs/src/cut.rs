@@ -1,4 +1,9 @@
-//! The headers of one `Step`'s triangle in a proof round.
+//! Decides whether a triangle of shards needs a new `Step` proof in a proof round, and plans it.
+//!
+//! A `Step` advances each shard of its triangle from the header in the previous proof, the *proven*
+//! header, to a later one. A [`Cut`] holds the headers that this round's proof should reach. A
+//! claim is *balanced* if its proof has also checked the sums of the money that the shards have
+//! sent and received.
 
 use crate::job::{Circuit, Job};
 use crate::round_proof::RoundProof;
@@ -12,21 +17,24 @@ use smt_types::{Committee, Digest, ShardAddress, SnapshotHeader};
 use smt_zk::{Step, Update};
 use std::time::Duration;
 
-/// A triangle's part of a cut.
+/// The headers that the shards of one `Step`'s triangle have in the global cut of a round.
 #[derive(Debug)]
 pub(crate) struct Cut {
     triangle: ShardAddress,
     round: u64,
     genesis: Vec<SnapshotHeader>,
-    /// In shard order. A shard without one keeps its proven header.
+    /// The shards' headers in this round, in shard order. A shard with `None` keeps its proven
+    /// header.
     headers: Vec<Option<CertifiedHeader>>,
-    /// The root of an earlier proof since which nothing has changed.
+    /// The root of the proof that nodes held when this cut was fetched. It is `None` if they held
+    /// no proof, or if a shard has changed since that proof.
     unchanged: Option<Field>,
 }
 
 impl Cut {
-    /// Fetches the headers, and compares them with those of `held`. A header that is `rest` later
-    /// than the proven one counts as a change.
+    /// Fetches the triangle's headers for `round`, and checks whether any shard has changed since
+    /// `held`, the proof that nodes hold. A shard also counts as changed if its header is at least
+    /// `rest` later than the proven one.
     pub(crate) fn fetch(
         source: &dyn Source,
         triangle: ShardAddress,
@@ -48,19 +56,27 @@ impl Cut {
         Ok(cut)
     }
 
-    /// Whether a proof can stand for this cut. Of the proofs with older headers, only the one that
-    /// was compared can. So a stranger who keeps replacing that proof makes the worker prove the
-    /// cut itself, which nothing replaces.
+    /// Returns whether `proof` is recent enough for this cut, so that no new `Step` is needed.
+    ///
+    /// The proof must be balanced. It then qualifies if none of its headers is older than the
+    /// cut's. A proof with older headers qualifies only if `fetch` has compared that very proof
+    /// with the cut, and found that no shard has changed.
+    ///
+    /// An attacker may keep replacing the nodes' proof with others that have older headers. These
+    /// do not qualify, so the worker proves the cut itself. No other proof of the round can replace
+    /// the worker's result.
     pub(crate) fn is_covered_by(&self, proof: &RoundProof) -> bool {
         proof.proof.claim.balanced
             && (self.unchanged == Some(proof.root())
-                || self.after(proof.headers()).next().is_none())
+                || self.newer_than(proof.headers()).next().is_none())
     }
 
-    /// The next `Step` from `previous`, or from genesis, towards this cut.
+    /// Plans the next `Step` towards this cut. The `Step` starts from `previous`, or from genesis
+    /// if `previous` is `None`.
     ///
-    /// Only a closing header names the next committee, so no `Step` can skip it. Such headers are
-    /// proven first, without the sums.
+    /// Only a committee's closing header names the next committee, so no `Step` can skip that
+    /// header. If closing headers lie on the way, this job proves only those, and does not check
+    /// the sums.
     pub(crate) fn job(
         &self,
         source: &dyn Source,
@@ -69,7 +85,7 @@ impl Cut {
     ) -> Result<Job, WorkError> {
         let old = previous.map_or(self.genesis.as_slice(), RoundProof::headers);
         let (mut closings, mut newest) = (Vec::new(), Vec::new());
-        for (old, new) in self.after(old) {
+        for (old, new) in self.newer_than(old) {
             let succession = source.succession(old.shard)?;
             let hand_over = old.epoch.next().and_then(|next| succession.hand_over_after(next));
             match hand_over.filter(|closing| closing.header.epoch < new.header.epoch) {
@@ -97,8 +113,9 @@ impl Cut {
         Ok(Job { round: self.round, triangle, claim, circuit: Circuit::Step(Box::new(step)) })
     }
 
-    /// The old headers of which this cut has later ones, with those.
-    fn after<'a>(
+    /// Returns the pairs (old header, this cut's header) of the shards whose header in this cut is
+    /// later than the one in `old`.
+    fn newer_than<'a>(
         &'a self,
         old: &'a [SnapshotHeader],
     ) -> impl Iterator<Item = (&'a SnapshotHeader, &'a CertifiedHeader)> {
@@ -107,20 +124,22 @@ impl Cut {
         pairs.filter(|(old, new)| new.header.epoch > old.epoch)
     }
 
+    /// Returns whether any shard needs a new proof: its state, committee or rules differ from
+    /// those proven in `held`, or its header is at least `rest` later.
     fn has_changed(
         &self,
         source: &dyn Source,
         held: &RoundProof,
         rest: Duration,
     ) -> Result<bool, WorkError> {
-        for (old, CertifiedHeader { header: new, .. }) in self.after(held.headers()) {
+        for (old, CertifiedHeader { header: new, .. }) in self.newer_than(held.headers()) {
             let is_due =
                 Duration::from_micros(new.dense.time_us.saturating_sub(old.dense.time_us)) >= rest;
             if is_due || (old.committee, old.rules) != (new.next, new.rules) {
                 return Ok(true);
             }
-            // Replicas that have forgotten the proven state cannot serve paths into it, so they
-            // need a new proof too.
+            // Replicas that have forgotten the proven state cannot serve Merkle paths into that
+            // state. Clients then need a newer proof, so such a shard counts as changed too.
             let before = content(source, old)?;
             if before.is_none() || before != content(source, new)? {
                 return Ok(true);
@@ -130,15 +149,17 @@ impl Cut {
     }
 }
 
-/// A header's state without its history, which also grows in empty epochs.
+/// Fetches the parts that make up a header's state root, so that two states can be compared. The
+/// history's digest is set to zero, because it changes even in an epoch in which nothing happens.
+/// Returns `None` if the source lacks the parts, or if they do not match the header.
 fn content(source: &dyn Source, header: &SnapshotHeader) -> Result<Option<StateParts>, WorkError> {
     let parts =
         source.parts(header.shard, header.epoch)?.filter(|parts| parts.digest() == header.state);
     Ok(parts.map(|parts| StateParts { history: Digest::ZERO, ..parts }))
 }
 
-/// Whether a shard has the money of its genesis, plus what it has received, less what it has sent.
-/// No node accepts a proof otherwise.
+/// Returns whether a shard's supply equals its supply at genesis, plus what it has received, minus
+/// what it has sent. Nodes refuse a proof over a header that breaks this equation.
 fn conserves(genesis: &SnapshotHeader, header: &SnapshotHeader) -> bool {
     let flows = || header.levels.levels.iter().flatten();
     let accounted =

@@ -1,15 +1,21 @@
 //! The proofs that a node keeps: for each triangle that contains its shard, one for each recent
 //! proof round.
 //!
-//! Anybody can make valid proofs, so validity is not enough. A proof is kept if
+//! A proof round is a round of the global cut that workers prove. The smallest of these triangles
+//! is proven by a `Step`, and each larger one by a `Join` of its three parts. The proof of the
+//! whole network is the *global proof*.
 //!
-//! - it starts from the triangle's genesis, and shows that no money was made or lost;
-//! - it is the proof that the node has for that round or an earlier one, or a newer proof;
-//! - a `Step` has no header from after its round, except of shards whose time is ahead;
-//! - a `Join` leads down to the node's own `Step` of its round.
+//! Anybody can make valid proofs, so validity is not enough. The node keeps a proof only if:
 //!
-//! The caller verifies proofs, compares headers with its store, and asks a `Join`'s other two parts
-//! whether they have these proofs.
+//! - The proof starts from the triangle's genesis, and shows that no money was made or lost.
+//! - The proof is the same as, or newer than, the one that the node has for that round or an
+//!   earlier one.
+//! - For a `Step`: no header is stamped after the end of the round, except in shards whose time
+//!   runs ahead of the node's clock.
+//! - For a `Join`: the node has every proof between it and the node's own `Step` of that round.
+//!
+//! Three checks are left to the caller. It verifies the proof, compares the headers with its store,
+//! and asks the replicas of a `Join`'s other two parts whether they have the joined proofs.
 
 use crate::round_proof::RoundProof;
 use crate::rounds::Rounds;
@@ -20,51 +26,53 @@ use smt_types::{ShardAddress, SnapshotHeader};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Most rounds of which a triangle's proof is kept. A global proof may be that many proof rounds
-/// late.
+/// The most rounds for which a node keeps a triangle's proof. A global proof may therefore arrive
+/// this many proof rounds late.
 pub const ROUNDS_MAX: usize = 64;
 
-/// Why a valid proof is not kept.
+/// The reason why a node refuses to keep a valid proof.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Refusal {
-    /// The node is not in the triangle.
+    /// The triangle does not contain the node's shard.
     #[error("this node keeps no proofs of triangle {0}")]
     Elsewhere(ShardAddress),
-    /// It is of another network or triangle.
+    /// The proof belongs to another network or another triangle.
     #[error("the proof does not start from the genesis of its triangle")]
     Origin,
     /// A committee has made or destroyed money.
     #[error("the proven money does not follow from that of genesis")]
     Money,
-    /// Its round is none of [`Rounds`].
+    /// The proof's round is not a proof round, as [`Rounds`] defines them.
     #[error("round {0} is not a proof round")]
     Round(u64),
-    /// Its round is in the future by the node's clock.
+    /// The proof's round has not ended yet by the node's clock.
     #[error("round {0} has not ended yet")]
     Future(u64),
-    /// It might not join the other proofs of its round.
+    /// A header is stamped after the end of the round. A `Join` might then be unable to combine
+    /// this proof with the other proofs of that round.
     #[error("the header of shard {0} is from after the proof's round")]
     Late(ShardAddress),
-    /// The node could serve no path under it.
+    /// The node lacks a proof between this `Join` and its own shard, so it could not serve a path
+    /// from its shard to the `Join`'s root.
     #[error("this node does not have the joined proof of triangle {0} in that round")]
     Path(ShardAddress),
 }
 
-/// A proof of the whole network, and the node's shard under it.
+/// A global proof, with the path from the node's own shard up to its root.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Top {
-    /// The proof.
+    /// The proof of the whole network.
     pub global: RoundProof,
-    /// The proofs between it and the shard, from the `Step` upwards.
+    /// The proofs between the node's shard and the global proof, from the `Step` upwards.
     pub lower: Vec<RoundProof>,
-    /// The shard's proven header.
+    /// The header of the node's shard that the global proof covers.
     pub header: SnapshotHeader,
-    /// The siblings on the way from that header to the global root.
+    /// The siblings on the Merkle path from `header` to the global root.
     pub siblings: Vec<[Field; 2]>,
 }
 
-/// A node's proofs.
+/// The proofs that one node keeps.
 #[derive(Clone, Debug)]
 pub struct Held {
     shard: ShardAddress,
@@ -76,16 +84,17 @@ pub struct Held {
 
 #[derive(Clone, Debug)]
 struct Triangle {
-    /// Root and supply at genesis.
+    /// The Merkle root over the triangle's headers at genesis. The next field, `supply`, is the
+    /// money in the triangle at genesis.
     origin: Field,
     supply: u128,
-    /// By round.
+    /// The triangle's proofs, keyed by round.
     proofs: BTreeMap<u64, RoundProof>,
 }
 
 impl Held {
-    /// A node of `shard` without proofs. `genesis`: the first headers of all shards, and `tree` is
-    /// over them. `None` if some are missing.
+    /// Creates an empty set of proofs for a node of `shard`. `genesis` holds the first headers of
+    /// all shards, and `tree` is the Merkle tree over them. Returns `None` if headers are missing.
     #[must_use]
     pub fn new(
         shard: ShardAddress,
@@ -107,19 +116,20 @@ impl Held {
         Some(Held { shard, tiling, rounds, triangles, top: None })
     }
 
-    /// Which circuit proves which triangle.
+    /// Returns the tiling, which determines the circuit that proves each triangle.
     #[must_use]
     pub fn tiling(&self) -> Tiling {
         self.tiling
     }
 
-    /// The triangles of which it keeps proofs, from the `Step` upwards.
+    /// Returns the triangles whose proofs this node keeps, from the `Step`'s triangle up to the
+    /// root.
     #[must_use]
     pub fn triangles(&self) -> Vec<ShardAddress> {
         (0..=self.tiling.step_level()).rev().filter_map(|level| self.shard.prefix(level)).collect()
     }
 
-    /// A triangle's root at genesis.
+    /// Returns the root over a triangle's headers at genesis.
     ///
     /// # Errors
     /// [`Refusal::Elsewhere`].
@@ -127,33 +137,37 @@ impl Held {
         Ok(self.triangle(triangle)?.origin)
     }
 
-    /// The newest proof of the whole network.
+    /// Returns the newest global proof, with the path to it from the node's shard.
     #[must_use]
     pub fn top(&self) -> Option<&Arc<Top>> {
         self.top.as_ref()
     }
 
-    /// A triangle's proofs, by ascending round.
+    /// Returns all kept proofs of a triangle, by ascending round.
     pub fn all(&self, triangle: ShardAddress) -> impl DoubleEndedIterator<Item = &RoundProof> {
         self.triangles.get(&triangle).into_iter().flat_map(|triangle| triangle.proofs.values())
     }
 
-    /// A triangle's last proof up to `round`; if there is none, its first one after that.
+    /// Returns a triangle's latest proof for `round` or an earlier round. If there is none, returns
+    /// the earliest proof of a later round.
     #[must_use]
     pub fn get(&self, triangle: ShardAddress, round: u64) -> Option<&RoundProof> {
         self.up_to(triangle, round).or_else(|| self.all(triangle).next())
     }
 
-    /// Whether it is worth fetching the proof with `root` that another node has for a round.
+    /// Returns whether this node should fetch the proof with `root`, which another node holds for
+    /// `round`. The answer is no if this node already has that proof, or has a global proof of a
+    /// later round.
     #[must_use]
     pub fn lacks(&self, triangle: ShardAddress, round: u64, root: &Field) -> bool {
-        let is_it = |held: &RoundProof| {
+        let is_same_proof = |held: &RoundProof| {
             held.root() == *root && (held.round == round || triangle == ShardAddress::ROOT)
         };
-        round >= self.first_round() && !self.all(triangle).any(is_it)
+        round >= self.first_round() && !self.all(triangle).any(is_same_proof)
     }
 
-    /// Whether [`Held::take`] would change anything. `now_us`: microseconds since 1970.
+    /// Returns whether [`Held::take`] would store `offered`, without changing anything. `now_us` is
+    /// in microseconds since 1970.
     ///
     /// # Errors
     /// [`Refusal`].
@@ -170,19 +184,20 @@ impl Held {
             self.check_round(offered, now_us)?;
         }
         let round = self.round_of(offered);
-        let is_kept = |old: &RoundProof| {
+        let is_resubmitted = |old: &RoundProof| {
             triangle != ShardAddress::ROOT && old.root() == claim.root && old.round < round
         };
         if self
             .up_to(triangle, round)
-            .is_some_and(|old| !offered.is_newer_than(old) && !is_kept(old))
+            .is_some_and(|old| !offered.is_newer_than(old) && !is_resubmitted(old))
         {
             return Ok(false);
         }
         self.below(offered).map(|_| true)
     }
 
-    /// Keeps a verified proof, unless it has that or a newer one. Returns whether it does.
+    /// Stores a proof that the caller has verified, unless the node already has the same or a newer
+    /// one for that round. Returns whether the proof was stored.
     ///
     /// # Errors
     /// [`Refusal`].
@@ -198,8 +213,9 @@ impl Held {
                 .values_mut()
                 .for_each(|triangle| triangle.proofs.retain(|held, _| *held >= round));
         }
-        // A proof that still stands has also stood in the rounds between, in which other workers
-        // may be waiting for it.
+        // If the node has this proof for an earlier round, the triangle was unchanged in the rounds
+        // between as well. Store it for those rounds too, because other workers may be waiting for
+        // it there.
         let since = self
             .up_to(triangle, round)
             .filter(|old| old.root() == offered.root())
@@ -210,14 +226,15 @@ impl Held {
         let proofs =
             &mut self.triangles.get_mut(&triangle).ok_or(Refusal::Elsewhere(triangle))?.proofs;
         proofs.extend(rounds.map(|round| (round, offered.in_round(round))));
-        // Anybody can submit an old proof for a later round while this one is being made.
+        // Anybody could have submitted an outdated proof for a later round while `offered` was
+        // being made. So `offered` also replaces such proofs in later rounds.
         for (later, held) in
             proofs.range_mut(round..).filter(|(_, held)| offered.is_newer_than(held))
         {
             *held = offered.in_round(*later);
         }
-        // The round of the global proof stays, because other nodes accept that proof only with
-        // those below it.
+        // Drop the oldest rounds, but never the round of the global proof: other nodes accept that
+        // proof only together with the proofs below it.
         while proofs.len() > ROUNDS_MAX
             && let Some(oldest) = proofs.keys().copied().find(|held| *held != first_round)
         {
@@ -226,13 +243,15 @@ impl Held {
         Ok(proofs.contains_key(&round))
     }
 
-    /// The round for which a proof would be kept. One that comes after the global proof of a later
-    /// round counts for that round.
+    /// Returns the round under which `offered` would be stored. If the node's global proof is of a
+    /// later round, the offered proof counts for that later round. A network without `Join`s stores
+    /// every proof under round 0.
     #[must_use]
     pub fn round_of(&self, offered: &RoundProof) -> u64 {
         if self.tiling.has_joins() { offered.round.max(self.first_round()) } else { 0 }
     }
 
+    /// Returns the round of the global proof, which is the oldest round that is kept.
     fn first_round(&self) -> u64 {
         self.top.as_ref().map_or(0, |top| top.global.round)
     }
@@ -241,10 +260,13 @@ impl Held {
         self.triangles.get(&triangle).ok_or(Refusal::Elsewhere(triangle))
     }
 
+    /// Returns the triangle's latest proof for `round` or an earlier round.
     fn up_to(&self, triangle: ShardAddress, round: u64) -> Option<&RoundProof> {
         self.all(triangle).rfind(|held| held.round <= round)
     }
 
+    /// Checks that the proof's round is a proof round that has ended, and that no header is stamped
+    /// after the round's end. A header that is far ahead of the node's clock is exempt.
     fn check_round(&self, offered: &RoundProof, now_us: u64) -> Result<(), Refusal> {
         let (round, end_us) = (offered.round, self.rounds.end_us(offered.round));
         if self.rounds.up_to(round) != round {
@@ -258,7 +280,8 @@ impl Held {
         late.map_or(Ok(()), |header| Err(Refusal::Late(header.shard)))
     }
 
-    /// The proofs between `offered` and the own shard, from the `Step` upwards.
+    /// Returns the kept proofs between the node's shard and `offered`, from the `Step` upwards.
+    /// Fails unless each of these proofs is one of the three that the next higher proof has joined.
     fn below(&self, offered: &RoundProof) -> Result<Vec<RoundProof>, Refusal> {
         let (round, mut path) = (self.round_of(offered), Vec::new());
         for triangle in self

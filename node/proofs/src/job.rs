@@ -1,4 +1,4 @@
-//! One proof to make.
+//! The description of one proof that a worker has to make, with the inputs of its circuit.
 
 use crate::round_proof::{Below, RoundProof};
 use smt_types::ShardAddress;
@@ -11,28 +11,28 @@ use std::sync::Arc;
 pub struct Job {
     /// The proof round.
     pub round: u64,
-    /// The triangle.
+    /// The triangle to prove.
     pub triangle: ShardAddress,
-    /// What the proof will say.
+    /// The claim that the proof will establish.
     pub claim: Claim,
-    /// What it is made from.
+    /// The circuit that makes the proof, with its inputs.
     pub circuit: Circuit,
 }
 
 /// The inputs of one of the two circuits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Circuit {
-    /// Headers and the previous proof.
+    /// A `Step`, which extends the previous proof to new headers.
     Step(Box<Step>),
-    /// Three proofs.
+    /// A `Join`, which combines the proofs of a triangle's three parts.
     Join(Box<Join>),
 }
 
 impl Job {
-    /// Checks all signatures and proofs in it, and computes the circuit's inputs.
+    /// Verifies all signatures and proofs in the job, and computes the circuit's inputs.
     ///
     /// # Errors
-    /// [`StatementError`] if a node has served something false.
+    /// [`StatementError`] if a node has served false data.
     pub fn statement(&self, keys: &Keys) -> Result<Statement, StatementError> {
         match &self.circuit {
             Circuit::Step(step) => step.statement(keys),

@@ -1,14 +1,14 @@
-//! The tree of proofs in a running network, without clocks, sockets or disks.
-//! `docs/internals/proof-workers.md` gives the reasons.
+//! The rules for making and keeping recursive proofs in a running network, without clocks, sockets
+//! or disks. `docs/internals/proof-workers.md` gives the reasons for them.
 //!
 //! | item | decides |
 //! | --- | --- |
-//! | [`Rounds`] | which cuts are proven |
-//! | [`RoundProof`] | what travels with a proof, and which of two proofs is newer |
+//! | [`Rounds`] | which global cuts are proven |
+//! | [`RoundProof`] | what is sent with a proof, and which of two proofs is newer |
 //! | [`Held`] | which proofs a node keeps: those of the triangles that contain its shard |
-//! | [`Worker`] | which proof is made next, from what a [`Source`] shows of the network |
-//! | `cut` | whether a triangle of shards has changed, and the `Step`s that lead to its headers |
-//! | `turns` | whose job a proof is, and when others take over |
+//! | [`Worker`] | which proof is made next, given what a [`Source`] reads from the network |
+//! | `cut` | whether a triangle has changed, and which `Step`s lead to its new headers |
+//! | `turns` | which worker has to make a proof, and when others take over |
 #![cfg_attr(
     test,
     allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")

@@ -1,74 +1,82 @@
-//! A triangle's proof as it travels between workers and nodes.
+//! A triangle's proof with the data that workers and nodes exchange along with it.
+//!
+//! A `Step` proves the headers of a triangle's shards, and a `Join` combines the proofs of a
+//! triangle's three *parts*. A *proof round* is a round of the global cut that workers prove.
 
 use smt_types::claim::{Claim, TriangleProof};
 use smt_types::crypto::Field;
 use smt_types::{ShardAddress, SnapshotHeader};
 use std::sync::Arc;
 
-/// The proof that stands for a triangle in a proof round. A triangle that does not change has the
-/// same proof in many rounds.
+/// The proof of a triangle in one proof round. A triangle that does not change keeps the same proof
+/// for many rounds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RoundProof {
-    /// The round. The proof does not bind it.
+    /// The proof round. The proof does not commit to it, so anybody can relabel a proof.
     pub round: u64,
-    /// The proof. Its claim follows from `below`.
+    /// The proof and its claim, which can be recomputed from `below`.
     pub proof: TriangleProof,
-    /// What it was made from.
+    /// The headers or the three proofs from which the proof was made.
     pub below: Below,
 }
 
-/// The level below a proof. Nodes build paths from it, and workers the next proof.
+/// The data from which a proof was made. Nodes need this data to build Merkle paths, and workers
+/// need it to make the next proof.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Below {
-    /// The headers that a `Step` ends in, in shard order.
+    /// The new headers that a `Step` has proven, in shard order.
     Headers(Arc<[SnapshotHeader]>),
     /// The proofs that a `Join` has verified.
     Parts(Arc<[TriangleProof; 3]>),
 }
 
 impl RoundProof {
-    /// Its triangle.
+    /// Returns the proven triangle.
     #[must_use]
     pub fn triangle(&self) -> ShardAddress {
         self.proof.triangle
     }
 
-    /// The root over the proven headers. It names the claim.
+    /// Returns the Merkle root over the proven headers, which identifies the claim.
     #[must_use]
     pub fn root(&self) -> Field {
         self.proof.claim.root
     }
 
-    /// The headers of a `Step`; none of a `Join`.
+    /// Returns the headers of a `Step`, or an empty slice for a `Join`.
     #[must_use]
     pub fn headers(&self) -> &[SnapshotHeader] {
         if let Below::Headers(headers) = &self.below { headers } else { &[] }
     }
 
-    /// The parts of a `Join`; none of a `Step`.
+    /// Returns the three joined proofs of a `Join`, or an empty slice for a `Step`.
     #[must_use]
     pub fn parts(&self) -> &[TriangleProof] {
         if let Below::Parts(parts) = &self.below { parts.as_slice() } else { &[] }
     }
 
-    /// The same proof for another round.
+    /// Returns a copy of this proof, labelled with another round.
     #[must_use]
     pub fn in_round(&self, round: u64) -> RoundProof {
         RoundProof { round, ..self.clone() }
     }
 
-    /// Whether one of its parts has this claim.
+    /// Returns whether this is a `Join` and one of its three parts has `claim`.
     #[must_use]
     pub fn has_part(&self, claim: &Claim) -> bool {
         self.parts().iter().any(|part| part.claim == *claim)
     }
 
-    /// Whether it should replace `old`, a proof of the same triangle.
+    /// Returns whether this proof should replace `old`, a proof of the same triangle.
     ///
-    /// Something must advance, and no header or part may go back. Below the root, the round limits
-    /// the headers, so the proof of its whole cut replaces every other. A `Step` of the whole
-    /// network has no such limit, and anybody could keep it ahead in one shard. There the oldest
-    /// header decides, or else the second oldest, and so on.
+    /// In general, the sum of the shards' epochs must grow, and no header or part may be older than
+    /// in `old`. Nodes refuse headers from after the proof's round. So the proof with the round's
+    /// newest headers replaces every other proof.
+    ///
+    /// If a single `Step` covers the whole network, nodes set no such limit. Under the general
+    /// rule, an attacker could then block all other proofs by always proving a newer header of one
+    /// shard. Such proofs are therefore compared by the time of their oldest header, then of their
+    /// second oldest, and so on.
     pub(crate) fn is_newer_than(&self, old: &RoundProof) -> bool {
         let mut headers = self.headers().iter().zip(old.headers());
         if self.triangle() == ShardAddress::ROOT && self.parts().is_empty() {
@@ -84,7 +92,8 @@ impl RoundProof {
                 .all(|(new, old)| new.claim.epochs >= old.claim.epochs)
     }
 
-    /// The times of its headers, oldest first, and the sum of their epochs.
+    /// Returns the key for comparing `Step`s that cover the whole network: the times of the
+    /// headers, oldest first, and the sum of their epochs. The newer proof has the greater key.
     fn age(&self) -> (Vec<u64>, u128) {
         let mut times: Vec<u64> =
             self.headers().iter().map(|header| header.dense.time_us).collect();

@@ -1,11 +1,11 @@
-//! Proof rounds: the cuts that are proven.
+//! Selects the *proof rounds*, which are the rounds of the global cut that workers prove.
 
 use smt_types::claim::Tiling;
 
-/// Least time between two proof rounds of a network that needs `Join`s, microseconds.
+/// The shortest time between two proof rounds in a network that needs `Join`s, in microseconds.
 const PERIOD_US: u64 = 60_000_000;
 
-/// Which rounds of the global cut are proof rounds.
+/// The schedule that determines which rounds of the global cut are proof rounds.
 ///
 /// Only proofs of one cut can be joined, so workers that never talk to each other must choose the
 /// same round. A network that one `Step` covers needs no such agreement, and each of its rounds is
@@ -17,7 +17,7 @@ pub struct Rounds {
 }
 
 impl Rounds {
-    /// For a network whose rounds last `round_us` microseconds.
+    /// Creates the schedule for a network whose rounds last `round_us` microseconds.
     #[must_use]
     pub fn new(tiling: Tiling, round_us: u64) -> Rounds {
         Rounds {
@@ -26,18 +26,19 @@ impl Rounds {
         }
     }
 
-    /// The last proof round up to `round`.
+    /// Returns the latest proof round that is not after `round`.
     #[must_use]
     pub fn up_to(self, round: u64) -> u64 {
         round.saturating_sub(round.checked_rem(self.period).unwrap_or_default())
     }
 
-    /// A proof round and those before it, newest first.
+    /// Returns the proof round `round` and all earlier proof rounds, newest first.
     pub(crate) fn back_from(self, round: u64) -> impl Iterator<Item = u64> {
         std::iter::successors(Some(round), move |round| round.checked_sub(self.period))
     }
 
-    /// The latest time of a header in a round's cut, microseconds since 1970.
+    /// Returns the end of a round in microseconds since 1970. This is the latest time that a header
+    /// in the round's cut can have.
     #[must_use]
     pub fn end_us(self, round: u64) -> u64 {
         round.saturating_mul(self.round_us)

@@ -1,4 +1,4 @@
-//! What a worker reads from the network.
+//! The interface through which a worker reads headers and proofs from the network.
 
 use crate::round_proof::RoundProof;
 use smt_types::claim::ClaimError;
@@ -6,43 +6,46 @@ use smt_types::header::CertifiedHeader;
 use smt_types::proof::StateParts;
 use smt_types::{Epoch, ShardAddress, SnapshotHeader, Succession};
 
-/// Why a worker cannot go on right now.
+/// The reason why a worker cannot make progress at the moment.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum WorkError {
     /// The node does not answer, or its answer is invalid.
     #[error("{0}")]
     Node(String),
-    /// A whole triangle is down.
+    /// No replica of a whole triangle answers.
     #[error("no replica of triangle {0} answers")]
     Silent(ShardAddress),
-    /// Nodes have only proofs of later rounds.
+    /// Nodes hold proofs only for rounds after the worker's round.
     #[error("other workers have gone on to a later round")]
     Overtaken,
-    /// Usually a silent shard has sent money, and the header that says so is unknown.
+    /// The sums of money in the triangle's headers or proofs are inconsistent. Usually an
+    /// unreachable shard has sent money, and the worker has the receiver's header but cannot get
+    /// the sender's.
     #[error("triangle {0} cannot be proven in this round: {1}")]
     Sums(ShardAddress, ClaimError),
 }
 
-/// A network as a worker sees it. It need not be trusted: false headers make a false statement,
-/// which has no proof.
+/// A worker's view of the network. The worker need not trust it, because false headers lead to a
+/// false statement, which cannot be proven.
 #[allow(clippy::missing_errors_doc, reason = "each method fails if the node does not answer")]
 pub trait Source {
-    /// The newest proof round whose cut is complete.
+    /// Returns the newest proof round whose cut is complete.
     fn round(&self) -> Result<u64, WorkError>;
 
-    /// What [`crate::Held::get`] returns at a node of the triangle. [`WorkError::Silent`] if none
-    /// of them answers.
+    /// Asks a node of the triangle for its proof of `round`, which the node selects with
+    /// [`crate::Held::get`]. Fails with [`WorkError::Silent`] if no node of the triangle answers.
     fn proof(&self, triangle: ShardAddress, round: u64) -> Result<Option<RoundProof>, WorkError>;
 
-    /// The headers of a `Step`'s triangle at genesis.
+    /// Returns the genesis headers of the shards in a `Step`'s triangle.
     fn genesis(&self, triangle: ShardAddress) -> Result<Vec<SnapshotHeader>, WorkError>;
 
-    /// A shard's header in the cut of a round; `None` if the shard is silent and nobody has it.
+    /// Returns a shard's header in the cut of `round`, or `None` if the shard does not answer and
+    /// no other node has the header.
     fn header(&self, shard: ShardAddress, round: u64)
     -> Result<Option<CertifiedHeader>, WorkError>;
 
-    /// The same for several shards, in order.
+    /// Returns the headers of several shards in the cut of `round`, in the order of `shards`.
     fn cut(
         &self,
         shards: &[ShardAddress],
@@ -51,9 +54,10 @@ pub trait Source {
         shards.iter().map(|shard| self.header(*shard, round)).collect()
     }
 
-    /// What a shard's state was made of in an epoch; `None` if its replicas do not remember.
+    /// Returns the parts that make up a shard's state root in `epoch`, or `None` if its replicas no
+    /// longer remember them.
     fn parts(&self, shard: ShardAddress, epoch: Epoch) -> Result<Option<StateParts>, WorkError>;
 
-    /// A shard's committees.
+    /// Returns a shard's committees and the hand-overs between them.
     fn succession(&self, shard: ShardAddress) -> Result<Succession, WorkError>;
 }

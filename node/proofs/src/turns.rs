@@ -1,25 +1,29 @@
-//! Whose job a proof is, and how many turns another worker waits before it takes over.
+//! Assigns each proof to a worker, and decides how long other workers wait before they take over.
 //!
-//! The `Join` of triangle T belongs to the worker of T·1·0…0, so a worker of one `Step` has at most
-//! one `Join`. The next worker takes over after one turn, the two after it after two turns, the
-//! next four after three, and so on.
+//! A worker's *home* is the triangle in which it makes all proofs. Waiting is measured in *turns*,
+//! whose length the worker chooses. The `Join` of triangle T belongs to the worker whose home has
+//! T's address followed by the trits 1, 0, …, 0. So the worker of one `Step` owns at most one
+//! `Join`.
+//!
+//! If a proof is missing, other workers take over in *waves* that double in size: the next worker
+//! after one turn, the two after it after two turns, the next four after three, and so on.
 
 use smt_types::ShardAddress;
 use smt_types::claim::Tiling;
 
-/// Turns that each level inside a missing triangle gets, so that its own workers take over before
-/// those outside.
+/// The extra turns that a worker waits before it takes over a triangle that it is not part of, for
+/// each level of `Join`s in that triangle. This lets the triangle's own workers take over first.
 const TURNS_PER_LEVEL: u32 = 3;
 
-/// Turns until the worker of `home` makes the `Join` of `triangle`, which contains `home`; 0 if
-/// that is its own job.
+/// Returns how many turns the worker of `home` waits before it makes the `Join` of `triangle`,
+/// which contains `home`. The result is 0 if that `Join` is the worker's own job.
 pub(crate) fn before_joining(home: ShardAddress, triangle: ShardAddress) -> u32 {
     let workers = workers_in(triangle, home);
     wave(home, workers / 3, workers)
 }
 
-/// Turns until the worker of `home` proves `part`, a sibling of a triangle that contains `home`. At
-/// least 1.
+/// Returns how many turns the worker of `home` waits before it proves `part` itself. `part` is a
+/// sibling of a triangle that contains `home`. The result is at least 1.
 pub(crate) fn before_taking_over(tiling: Tiling, home: ShardAddress, part: ShardAddress) -> u32 {
     let inside = workers_in(part, home);
     let last = (part.index() % 3).saturating_add(1).saturating_mul(inside).saturating_sub(1);
@@ -28,12 +32,14 @@ pub(crate) fn before_taking_over(tiling: Tiling, home: ShardAddress, part: Shard
         .saturating_add(levels.saturating_mul(TURNS_PER_LEVEL))
 }
 
-/// How many triangles of the size of `home` make up `triangle`.
+/// Returns how many triangles of the size of `home` make up `triangle`.
 fn workers_in(triangle: ShardAddress, home: ShardAddress) -> u32 {
     ShardAddress::count(home.level().saturating_sub(triangle.level()))
 }
 
-/// The wave of `home` in a ring of `workers`, of which number `first` is wave 0.
+/// Returns the wave in which the worker of `home` takes over. Think of the workers as a ring with
+/// `workers` positions. The worker at position `first` is in wave 0, and the worker d positions
+/// after it is in wave ⌊log2 d⌋ + 1.
 fn wave(home: ShardAddress, first: u32, workers: u32) -> u32 {
     let distance = home.index().saturating_add(workers).saturating_sub(first).checked_rem(workers);
     distance.and_then(u32::checked_ilog2).map_or(0, |log| log.saturating_add(1))

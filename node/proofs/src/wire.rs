@@ -1,5 +1,7 @@
-//! A proof in JSON. Its claim is not sent: each reader computes it, so it cannot differ from the
-//! headers or parts.
+//! Converts a proof to and from its JSON form.
+//!
+//! The claim is not sent. Each reader computes it from a `Step`'s headers or from a `Join`'s three
+//! parts, so it cannot contradict them.
 
 use crate::round_proof::{Below, RoundProof};
 use smt_api::schema;
@@ -9,41 +11,43 @@ use smt_types::crypto::Field;
 use smt_types::{Canonical, ShardAddress, SnapshotHeader};
 use std::sync::Arc;
 
-/// Longest header or part: one of a network with the most levels.
+/// The size limit for one encoded header or joined proof, in bytes. It is enough even for a network
+/// with the greatest possible number of levels.
 const ITEM_BYTES_MAX: usize = 2048;
 
-/// Why a proof cannot be read.
+/// The reason why a proof in JSON cannot be decoded.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Malformed {
     /// The proof has a wrong length.
     #[error("proof has {0} bytes instead of {PROOF_BYTES}")]
     Length(usize),
-    /// A header or a part has wrong bytes.
+    /// A header or a part cannot be decoded.
     #[error("{0} has an item that cannot be read: {1}")]
     Item(&'static str, String),
-    /// A `Step` comes with something else.
+    /// A `Step` does not come with exactly its shards' headers, or comes with parts.
     #[error(
         "the proof of triangle {0} needs one header for each of its shards, in order, and no parts"
     )]
     Headers(ShardAddress),
-    /// A `Join` comes with something else.
+    /// A `Join` does not come with exactly its three parts, or comes with headers.
     #[error(
         "the proof of triangle {0} needs the proofs of its three parts, in order, and no headers"
     )]
     Parts(ShardAddress),
-    /// It is of another network or triangle.
+    /// The proof belongs to another network or another triangle.
     #[error("the proof does not start from the genesis of its triangle")]
     Origin,
-    /// Headers or parts do not add up.
+    /// The headers or parts do not add up to a claim.
     #[error(transparent)]
     Claim(#[from] ClaimError),
 }
 
 impl RoundProof {
-    /// Reads a proof of `triangle`, without verifying it. `origin` is the triangle's root at
-    /// genesis. A `Step` needs it; a `Join` names its own, which must be the same if the reader
-    /// knows it.
+    /// Decodes a proof of `triangle` and computes its claim, but does not verify the proof.
+    ///
+    /// `origin` is the triangle's root at genesis, and is required for a `Step`. A `Join` derives
+    /// its origin from its parts, and the result must equal `origin` if that is given.
     ///
     /// # Errors
     /// [`Malformed`].
@@ -90,7 +94,7 @@ impl RoundProof {
         })
     }
 
-    /// As it is sent and stored.
+    /// Converts the proof to the form in which it is sent and stored.
     #[must_use]
     pub fn to_wire(&self) -> schema::TriangleProof {
         schema::TriangleProof {

@@ -1,9 +1,13 @@
-//! Decides what a worker does next.
+//! Decides what a worker, a process that makes recursive proofs, does next.
 //!
-//! A worker takes the newest proof round and stays with it until the round has a global proof. It
-//! proves its own triangle, and then climbs towards the root: at each level it waits for the two
-//! siblings and for their `Join`, and makes whatever is overdue itself. So one surviving worker
-//! finishes the round, however slow it is. All that it remembers can be fetched or made again.
+//! A worker picks the newest *proof round*, a round of the global cut that is to be proven, and
+//! stays with it until the round has a global proof. It proves its own triangle, its *home*, and
+//! then climbs towards the root. At each level it waits for the proofs of the two siblings and for
+//! their `Join`, and makes any overdue proof itself. Waiting is measured in *turns* (see
+//! `Settings::patience`).
+//!
+//! So one surviving worker finishes the round, however slow it is. The worker needs no storage,
+//! because all of its state can be fetched or computed again.
 
 use crate::cut::Cut;
 use crate::job::{Circuit, Job};
@@ -16,21 +20,22 @@ use smt_zk::Join;
 use std::collections::btree_map::{BTreeMap, Entry};
 use std::time::Duration;
 
-/// How often a worker follows others to a later round before it insists on its own. A stranger
-/// could lead it on for ever.
+/// How many times in a row a worker leaves an unfinished round to follow other workers to a later
+/// one. Without this limit, an attacker could keep it from ever finishing a round.
 const MOVES_MAX: u8 = 2;
 
-/// What a worker is told.
+/// The configuration of a worker.
 #[derive(Clone, Copy, Debug)]
 pub struct Settings {
-    /// Which circuit proves which triangle.
+    /// The tiling, which determines the circuit that proves each triangle.
     pub tiling: Tiling,
-    /// It makes all proofs inside this triangle, which is that of a `Step` or a larger one.
+    /// The triangle in which this worker makes all proofs. It is a `Step`'s triangle or a larger
+    /// one.
     pub home: ShardAddress,
-    /// The shortest turn of waiting for another worker. A turn also lasts at least twice as long as
-    /// this worker's last proof took.
+    /// The minimum length of a turn, the unit of waiting for another worker. A turn also lasts at
+    /// least twice as long as this worker's last proof took.
     pub patience: Duration,
-    /// After this time a triangle is proven again although nothing in it has changed.
+    /// The time after which a triangle is proven again even if nothing in it has changed.
     pub rest: Duration,
 }
 
@@ -39,11 +44,12 @@ pub struct Settings {
 pub enum Action {
     /// Make a proof, and pass it to [`Worker::proved`].
     Prove(Box<Job>),
-    /// Send a proof to the nodes of its triangle. This is repeated until they have it.
+    /// Send a proof to the nodes of its triangle. The worker repeats this action until they have
+    /// it.
     Submit(Box<RoundProof>),
-    /// The proof of this triangle is still another worker's job.
+    /// Wait, because another worker still has time to prove this triangle.
     Wait(ShardAddress),
-    /// The newest proof round needs nothing more.
+    /// Do nothing, because the newest proof round is finished.
     Rest,
 }
 
@@ -51,29 +57,33 @@ pub enum Action {
 #[derive(Debug)]
 pub struct Worker {
     settings: Settings,
-    /// How long the last proof took.
-    took: Duration,
+    /// The time that this worker needed for its last proof.
+    last_proof_time: Duration,
     round: Round,
 }
 
-/// What a worker remembers of its round.
+/// A worker's state for the proof round that it is working on.
 #[derive(Debug, Default)]
 struct Round {
     number: u64,
     is_open: bool,
-    /// Unfinished rounds that it has left on its way here.
+    /// The number of unfinished rounds that the worker has left in a row to reach this one.
     moves: u8,
     cuts: BTreeMap<ShardAddress, Cut>,
-    /// Its own last proof of each triangle.
+    /// The last proof that this worker has made for each triangle.
     made: BTreeMap<ShardAddress, RoundProof>,
-    /// Since when it has waited for the proof of a triangle. A search may take long, so the time of
-    /// the next one counts.
+    /// The time since which the worker has been waiting for each triangle's proof.
+    ///
+    /// A search for proofs can itself take long, and that time should not count as waiting. So the
+    /// search that first misses a proof stores `None`, and the next search starts the timer.
     waiting: BTreeMap<ShardAddress, Option<Duration>>,
-    /// Since when it has only failed, or submitted without success.
-    stuck: Option<Duration>,
+    /// The time since which the worker has been stuck, which means that every search has ended in
+    /// an error or in yet another proof to submit.
+    stuck_since: Option<Duration>,
 }
 
-/// Why the search for a triangle's proof has ended without it.
+/// The reason why a search has stopped before it found a triangle's proof: the worker has to act
+/// first, or a request has failed.
 enum Stop {
     Do(Action),
     Fail(WorkError),
@@ -86,26 +96,27 @@ impl From<WorkError> for Stop {
 }
 
 impl Worker {
-    /// A worker that has just started.
+    /// Creates a worker that has not picked a round yet.
     #[must_use]
     pub fn new(settings: Settings) -> Worker {
-        Worker { settings, took: Duration::ZERO, round: Round::default() }
+        Worker { settings, last_proof_time: Duration::ZERO, round: Round::default() }
     }
 
-    /// What to do at `now`, the time since any fixed moment.
+    /// Returns the worker's next action. `now` is the time elapsed since any fixed moment.
     ///
     /// # Errors
     /// [`WorkError`]. Try again after a pause.
     pub fn next(&mut self, source: &dyn Source, now: Duration) -> Result<Action, WorkError> {
-        let turn = self.settings.patience.max(self.took.saturating_mul(2));
+        let turn = self.settings.patience.max(self.last_proof_time.saturating_mul(2));
         let limit =
             turn.saturating_mul(u32::from(self.settings.tiling.step_level()).saturating_add(1));
         if !self.round.is_open
-            || self.round.stuck.is_some_and(|since| now.saturating_sub(since) > limit)
+            || self.round.stuck_since.is_some_and(|since| now.saturating_sub(since) > limit)
         {
             let newest = source.round()?;
             if newest < self.round.number {
-                // The node's clock was set back, so this worker's round may be hours away.
+                // The node's clock was set back, so this worker's round may lie hours in the
+                // future. Start over.
                 self.round = Round::default();
             }
             self.move_to(newest, 0);
@@ -117,7 +128,7 @@ impl Worker {
             Search { settings: self.settings, round: &mut self.round, source, now, turn };
         let found = search.proof(ShardAddress::ROOT, 0);
         let is_stuck = matches!(found, Err(Stop::Fail(_) | Stop::Do(Action::Submit(_))));
-        self.round.stuck = is_stuck.then(|| self.round.stuck.unwrap_or(now));
+        self.round.stuck_since = is_stuck.then(|| self.round.stuck_since.unwrap_or(now));
         match found {
             Ok(_) => {
                 self.abandon();
@@ -130,11 +141,13 @@ impl Worker {
             Err(Stop::Do(action)) => Ok(action),
             Err(Stop::Fail(error)) => {
                 if matches!(error, WorkError::Sums(..)) {
-                    // The missing header may have turned up.
+                    // Fetch the cuts again next time, because the sums usually fail for lack of a
+                    // header that may be available by then.
                     self.round.cuts.clear();
                 }
-                let is_free = !self.settings.tiling.has_joins() && self.round.made.is_empty();
-                if is_free {
+                let has_no_work_to_lose =
+                    !self.settings.tiling.has_joins() && self.round.made.is_empty();
+                if has_no_work_to_lose {
                     self.move_to(source.round()?, 0);
                 } else if error == WorkError::Overtaken {
                     self.catch_up(source)?;
@@ -144,25 +157,29 @@ impl Worker {
         }
     }
 
-    /// A job is done, and has taken so long.
+    /// Records the proof of a finished job, and the time that it took.
     pub fn proved(&mut self, job: Job, proof: [u8; PROOF_BYTES], took: Duration) {
         self.round.made.insert(job.triangle, job.with_proof(proof));
-        self.took = took;
+        self.last_proof_time = took;
     }
 
-    /// Leaves the present round, for instance because a job of it has false inputs.
+    /// Drops the work on the current round, for instance because one of its jobs has false inputs.
     pub fn abandon(&mut self) {
         self.round = Round { number: self.round.number, ..Round::default() };
     }
 
+    /// Starts on round `number` if it is later than the current round.
     fn move_to(&mut self, number: u64, moves: u8) {
         if number > self.round.number {
             self.round = Round { number, is_open: true, moves, ..Round::default() };
         }
     }
 
-    /// No proof binds its round, so any replica can claim a later one. Only the endpoint's own
-    /// global proof shows that this round is over.
+    /// Moves to the newest round after a node has answered with a proof of a later round.
+    ///
+    /// A proof does not commit to its round, so the answering replica may have lied about the
+    /// round. The current round is certainly over only if the worker's own endpoint has a later
+    /// global proof. If the endpoint has none, the move counts towards `MOVES_MAX`.
     fn catch_up(&mut self, source: &dyn Source) -> Result<(), WorkError> {
         let Round { number, moves, .. } = self.round;
         if source.proof(ShardAddress::ROOT, number)?.is_some_and(|global| global.round > number) {
@@ -173,11 +190,15 @@ impl Worker {
         Ok(())
     }
 
-    /// Workers that start at different times choose different rounds. One that has to wait follows
-    /// the neighbour that is furthest ahead.
+    /// Moves to a later round if the `awaited` triangle or one of its siblings has a new proof
+    /// there.
+    ///
+    /// Workers that start at different times pick different rounds. So a worker that has to wait
+    /// follows the neighbour that is furthest ahead.
     fn follow(&mut self, source: &dyn Source, awaited: ShardAddress) -> Result<(), WorkError> {
         let neighbours = awaited.siblings().into_iter().flatten().chain([awaited]);
-        // Only a new proof counts, because submitting an old one again costs a stranger nothing.
+        // Only a new proof counts, because an attacker can resubmit an old one for a later round at
+        // no cost.
         let rounds = neighbours.filter_map(|triangle| {
             let newest = source
                 .proof(triangle, u64::MAX)
@@ -195,7 +216,7 @@ impl Worker {
     }
 }
 
-/// One walk through the tree, up to the first proof that nodes lack.
+/// One walk through the tree of proofs, which stops at the first proof that the nodes lack.
 struct Search<'a> {
     settings: Settings,
     round: &'a mut Round,
@@ -205,15 +226,15 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// A triangle's proof in this round. If it is missing, this worker makes it after so many
-    /// `turns`.
+    /// Returns a triangle's proof for this round. If the nodes lack it, the search stops with an
+    /// action: the worker waits for `turns` turns, and then makes the proof itself.
     fn proof(&mut self, triangle: ShardAddress, turns: u32) -> Result<TriangleProof, Stop> {
         let Settings { tiling, home, .. } = self.settings;
         if tiling.is_step(triangle) {
             return self.step(triangle, turns);
         }
-        // Of another worker's triangle it reads only the top, so its load grows with the height
-        // alone.
+        // The triangle is another worker's job, so fetch only its own proof and not those inside
+        // it. This way, a worker's load grows only with the height of the tree.
         if turns > 0 {
             if let Some(held) = self.held(triangle)?.filter(|held| held.round == self.round.number)
             {
@@ -227,8 +248,8 @@ impl Search<'_> {
         self.join(triangle, parts, if is_above { turns::before_joining(home, triangle) } else { 0 })
     }
 
-    /// The proofs of a triangle's three parts. `is_above`: whether the worker's own triangle is in
-    /// one of them, which then comes first.
+    /// Returns the proofs of a triangle's three parts, in order. `is_above` tells whether one of
+    /// the parts contains the worker's home. If so, that part is searched first.
     fn parts(
         &mut self,
         triangle: ShardAddress,
@@ -239,24 +260,27 @@ impl Search<'_> {
             let is_foreign = is_above && home.prefix(part.level()) != Some(part);
             if is_foreign { turns::before_taking_over(tiling, home, part) } else { 0 }
         };
-        let mut words: Vec<ShardAddress> = (0..3).filter_map(|trit| triangle.child(trit)).collect();
-        words.sort_by_key(|part| turns_of(*part));
+        let mut children: Vec<ShardAddress> =
+            (0..3).filter_map(|trit| triangle.child(trit)).collect();
+        children.sort_by_key(|part| turns_of(*part));
         let mut parts = Vec::new();
-        for part in words {
+        for part in children {
             parts.push(match self.proof(part, turns_of(part)) {
                 Err(Stop::Fail(WorkError::Silent(silent))) if silent == part => {
                     self.last_joined(triangle, part)?
                 }
                 found => found?,
             });
-            // If one replica lacks the proof later on, that is no reason to take over at once.
+            // The proof was found, so reset its timer. A later search may ask a replica that lacks
+            // the proof. With the old timer, the worker would then take over at once.
             self.round.waiting.remove(&part);
         }
         parts.sort_by_key(|part| part.triangle.index());
         Ok(parts.try_into().map_err(|_| WorkError::Silent(triangle))?)
     }
 
-    /// A triangle that is down stands with the proof that was last joined.
+    /// Returns the proof of the part `silent` from the latest `Join` of `triangle`. That proof is
+    /// reused while no replica of the part answers.
     fn last_joined(
         &self,
         triangle: ShardAddress,
@@ -267,18 +291,22 @@ impl Search<'_> {
         part.cloned().ok_or(WorkError::Silent(silent))
     }
 
+    /// Returns the `Step` proof of `triangle` if the nodes hold one that covers this round's cut.
+    /// Otherwise the worker waits for `turns` turns, and then proves or submits a `Step` itself.
     fn step(&mut self, triangle: ShardAddress, turns: u32) -> Result<TriangleProof, Stop> {
         let held = self.held(triangle)?;
         if let Some(held) = &held
             && self.cut(triangle, Some(held))?.is_covered_by(held)
         {
-            return self.keep(held);
+            return self.reuse(held);
         }
         self.wait(triangle, turns)?;
         let (source, tiling, made) =
             (self.source, self.settings.tiling, self.round.made.get(&triangle).cloned());
         let cut = self.cut(triangle, held.as_ref())?;
-        // Its own proof is useless if nodes have meanwhile got a header that it lacks.
+        // A proof that this worker has made is useless if the nodes have since accepted one with a
+        // newer header, because they would refuse ours. The exception is a proof that is not
+        // balanced: it is never submitted, and only serves as the start of the next `Step`.
         let is_useful = |made: &RoundProof| {
             !made.proof.claim.balanced || held.iter().all(|held| made.is_newer_than(held))
         };
@@ -288,6 +316,8 @@ impl Search<'_> {
         }))
     }
 
+    /// Returns the `Join` of `triangle` if the nodes hold one that is at least as new as
+    /// `children`. Otherwise the worker waits for `turns` turns, and then proves or submits it.
     fn join(
         &mut self,
         triangle: ShardAddress,
@@ -299,7 +329,7 @@ impl Search<'_> {
         if let Some(held) =
             self.held(triangle)?.filter(|held| held.proof.claim.epochs >= claim.epochs)
         {
-            return self.keep(&held);
+            return self.reuse(&held);
         }
         self.wait(triangle, turns)?;
         if let Some(made) = self.round.made.get(&triangle).filter(|made| made.proof.claim == claim)
@@ -315,16 +345,18 @@ impl Search<'_> {
         }))))
     }
 
-    /// An earlier proof is submitted again for this round, which tells the workers above that no
-    /// new one will come.
-    fn keep(&self, held: &RoundProof) -> Result<TriangleProof, Stop> {
+    /// Reuses a proof that the nodes already hold. A proof of an earlier round is first resubmitted
+    /// for this round, unless it is the global proof. This tells the workers of larger triangles
+    /// that no new proof will come.
+    fn reuse(&self, held: &RoundProof) -> Result<TriangleProof, Stop> {
         if held.round == self.round.number || held.triangle() == ShardAddress::ROOT {
             return Ok(held.proof.clone());
         }
         Err(Stop::Do(Action::Submit(Box::new(held.in_round(self.round.number)))))
     }
 
-    /// Stops the search until a triangle's proof has been missing for so many turns.
+    /// Stops the search with `Action::Wait`, unless the triangle's proof has been missing for
+    /// `turns` turns or this worker has already made one.
     fn wait(&mut self, triangle: ShardAddress, turns: u32) -> Result<(), Stop> {
         let noted = self
             .round
@@ -340,6 +372,7 @@ impl Search<'_> {
         }
     }
 
+    /// Fetches the proof that the nodes hold for `triangle` in this round or an earlier one.
     fn held(&self, triangle: ShardAddress) -> Result<Option<RoundProof>, WorkError> {
         match self.source.proof(triangle, self.round.number)? {
             Some(held) if held.round > self.round.number => Err(WorkError::Overtaken),
@@ -347,6 +380,7 @@ impl Search<'_> {
         }
     }
 
+    /// Returns the headers of `triangle` in this round, which are fetched once and then cached.
     fn cut(
         &mut self,
         triangle: ShardAddress,

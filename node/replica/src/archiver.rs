@@ -1,13 +1,14 @@
-//! Keeps a node's archive complete.
+//! Keeps a node's archive complete. The archive holds the shard's history in immutable files called
+//! *segments*. To *seal* an epoch is to copy it from the store into a segment.
 //!
 //! | module | does |
 //! | --- | --- |
-//! | `seal` | writes the store's epochs to segments, merges pieces, and writes checkpoints |
-//! | `index` | writes the rows by which queries search the segments, and deletes those of pruned ones |
+//! | `seal` | writes the store's epochs to segments, merges small segments, and writes checkpoints of the accounts |
+//! | `index` | writes the rows by which queries search the segments, and deletes the rows of pruned segments |
 //! | `fill` | fetches the epochs that neither the store nor the archive has, from peers and from web servers |
 //!
-//! Each round derives its work from the files and the store, so a crash or an operator's command at
-//! any moment loses nothing.
+//! Each round derives its work from the files and the store, so neither a crash nor an operator's
+//! command can lose any work.
 
 mod fill;
 mod index;
@@ -35,10 +36,11 @@ pub struct ArchiveSettings {
 }
 
 impl ArchiveSettings {
-    /// The archive of a node with the state directory `state`, whose operator may have `named` one.
+    /// Chooses the archive settings for a node with the state directory `state`. `named` is the
+    /// archive directory that the operator has configured, if any.
     ///
-    /// A node that keeps its whole history has an archive in any case, because that is where it
-    /// puts the epochs that it has missed.
+    /// A node that keeps its whole history always has an archive, because that is where it puts the
+    /// epochs that it has missed.
     #[must_use]
     pub fn choose(
         named: Option<PathBuf>,
@@ -55,8 +57,8 @@ impl ArchiveSettings {
     }
 }
 
-/// Starts the tasks that seal and fill the archive of a replica. They leave `disk_reserve_mib`
-/// free.
+/// Starts the tasks that seal and fill a replica's archive. Filling stops before it would touch the
+/// disk reserve of `disk_reserve_mib`.
 pub(crate) fn spawn(
     handle: &Arc<ReplicaHandle>,
     peer_book: &Arc<PeerBook>,

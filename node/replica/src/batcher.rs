@@ -1,30 +1,32 @@
-//! Verifies clients' calls in groups, and passes them to the core in the order of their arrival.
+//! Verifies clients' calls in groups, and passes them to the core thread in the order of their
+//! arrival.
 //!
-//! No call waits for a timer. A group is what the endpoint has read in one pass over its sockets,
-//! or while the group before was verified. A small one is verified right there, because waking
-//! another thread would take as long. Large ones go to a thread of their own, which stays at work
-//! until the queue is empty, however busy the endpoint is.
+//! No call waits for a timer. A group consists of the calls that the RPC endpoint has read in one
+//! pass over its sockets, or while the previous group was being verified. A small group is verified
+//! on the endpoint's runtime, because waking another thread would take just as long. Large groups
+//! go to a dedicated thread, which keeps working until the queue is empty, however busy the
+//! endpoint is.
 
 use std::collections::VecDeque;
 use std::sync::mpsc::{Sender, SyncSender, TrySendError, channel};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// Most signatures that the endpoint verifies itself: less than a millisecond.
+/// The most signatures that the endpoint verifies itself. They take less than a millisecond.
 const FEW: usize = 16;
 
-/// Most signatures in a group: larger ones are checked no faster.
+/// The most signatures in a group. Larger groups are no faster per signature.
 const GROUP_MAX: usize = 1_024;
 
 struct Queue<T> {
-    /// Each with the number of its signatures.
+    /// The waiting calls, each with its number of signatures.
     calls: VecDeque<(T, usize)>,
     signatures: usize,
-    /// Whether a task or the thread will take the waiting calls. Only one of them works at a time,
-    /// which keeps the order.
+    /// Whether an endpoint task or the thread is already draining the queue. Only one of them does
+    /// so at a time, which preserves the order.
     is_served: bool,
 }
 
-/// Verifies a group, and makes a job for the core of its valid calls.
+/// A function that verifies a group and turns its valid calls into a job for the core.
 type Verify<T, J> = Box<dyn Fn(Vec<T>) -> Option<J> + Send + Sync>;
 
 struct Shared<T, J> {
@@ -38,7 +40,8 @@ impl<T, J> Shared<T, J> {
         self.queue.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes the next group. With `None`, the caller's turn is over.
+    /// Takes the next group. If the queue is empty, it returns `None` and marks the queue as
+    /// unserved, so the caller must stop draining it.
     fn pop(&self) -> Option<Vec<T>> {
         let (mut queue, mut group, mut count) = (self.queue(), Vec::new(), 0usize);
         while let Some((call, signatures)) = queue
@@ -53,8 +56,9 @@ impl<T, J> Shared<T, J> {
         queue.is_served.then_some(group)
     }
 
-    /// The thread's turn. It waits for a full core, so that clients are refused meanwhile. If the
-    /// core has ended, the calls are dropped.
+    /// Drains the queue on the dedicated thread, after sending the job `first`. It blocks while the
+    /// core's queue is full, so that calls pile up and further clients are refused. If the core has
+    /// ended, the calls are dropped.
     fn serve_all(&self, first: Option<J>) {
         for job in
             first.into_iter().chain(std::iter::from_fn(|| self.pop()).filter_map(&self.verify))
@@ -63,13 +67,13 @@ impl<T, J> Shared<T, J> {
         }
     }
 
-    /// The endpoint's turn. It passes to the thread when there is much to verify, or with a job
-    /// that finds the core's queue full.
+    /// Drains the queue on the endpoint's runtime. It hands over to the thread when there are many
+    /// signatures to verify, or when the core's queue is full.
     async fn serve_few(self: Arc<Self>, thread: Sender<Option<J>>) {
         let is_few = || self.queue().signatures <= FEW;
         let mut job = None;
         while job.is_none() && is_few() {
-            // Requests that have arrived together join the group.
+            // Yield, so that requests that arrived together can join the group.
             tokio::task::yield_now().await;
             if is_few() {
                 let Some(group) = self.pop() else { return };
@@ -80,19 +84,20 @@ impl<T, J> Shared<T, J> {
                 }
             }
         }
-        // The thread runs as long as it has a sender.
+        // The send cannot fail, because the thread runs as long as a sender exists.
         drop(thread.send(job));
     }
 }
 
-/// A queue of calls `T`, which become jobs `J`. Callers bound its length.
+/// A queue that verifies calls of type `T` and turns them into jobs of type `J`. It is unbounded,
+/// so callers must limit its length.
 pub(crate) struct Batcher<T, J> {
     shared: Arc<Shared<T, J>>,
     thread: Sender<Option<J>>,
 }
 
 impl<T: Send + 'static, J: Send + 'static> Batcher<T, J> {
-    /// Starts the thread. It ends when this is dropped.
+    /// Starts the verifier thread, which ends when the batcher is dropped.
     ///
     /// # Errors
     /// The thread cannot be started.
@@ -111,18 +116,20 @@ impl<T: Send + 'static, J: Send + 'static> Batcher<T, J> {
         Ok(batcher)
     }
 
-    /// Queues a call with so many signatures. Needs a runtime.
+    /// Queues a call that carries `signatures` signatures. It must be called within a tokio
+    /// runtime.
     pub(crate) fn push(&self, call: T, signatures: usize) {
         let mut queue = self.shared.queue();
         queue.calls.push_back((call, signatures));
         queue.signatures = queue.signatures.saturating_add(signatures);
         if !std::mem::replace(&mut queue.is_served, true) {
-            // A task of its own, because the caller may be cancelled while others count on it.
+            // Drain in a separate task, because the caller may be cancelled while other calls
+            // depend on the draining.
             tokio::spawn(self.shared.clone().serve_few(self.thread.clone()));
         }
     }
 
-    /// Signatures that wait.
+    /// Returns the number of signatures waiting to be verified.
     pub(crate) fn queued(&self) -> usize {
         self.shared.queue().signatures
     }

@@ -1,9 +1,16 @@
-//! The core's thread, which executes all of a replica's effects in a safe order.
+//! The core thread, which runs a replica's state machine and carries out its effects in a safe
+//! order.
 //!
-//! Group commit: the thread steps through all queued inputs, writes their results as one atomic
-//! set, and syncs it if a step asked for that. Only then does it send messages, so one sync serves
-//! all of them. Rows of the index go to another thread afterwards ([`indexer`](crate::indexer)).
-//! Final entries go to the thread for programs before the commit, so they run during the sync.
+//! Other threads send it *jobs*. The thread handles them in groups (group commit):
+//!
+//! 1. It steps the state machine through all queued jobs. Log entries that become final go to the
+//!    programs thread at once, so that they run during the sync.
+//! 2. It writes the results as one atomic set, and syncs if any step requires it.
+//! 3. Only then does it send messages, so one sync serves all of them.
+//! 4. It passes the rows of the query index to another thread ([`indexer`](crate::indexer)).
+//!
+//! While disk space is low, the replica is *paused*, and drops or defers every job that would
+//! write.
 
 use crate::disk_space::{DiskSpace, free_bytes};
 use crate::events::Events;
@@ -40,15 +47,15 @@ use std::time::{Duration, Instant};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use tracing::{debug, error, info, warn};
 
-/// Number of inputs after which a group commit takes no further job. It limits how long the first
-/// one waits.
+/// The number of inputs at which a group commit stops taking jobs. It limits how long the first job
+/// waits.
 const BURST_MAX: usize = 256;
 
-/// Longest sleep, so that a stop is noticed soon.
+/// The longest wait for a job, so that a stop is noticed soon.
 const NAP_MAX: Duration = Duration::from_millis(500);
 
-/// Difference from the peers' clocks that causes a warning: half an epoch by default, far below the
-/// 5 s from which the replica pauses.
+/// The offset from the peers' clocks that triggers a warning, in microseconds. It is half a default
+/// epoch, and far below the 5 s at which the replica pauses.
 const CLOCK_WARNED_US: u64 = 500_000;
 
 /// The state of the thread.
@@ -62,9 +69,10 @@ pub(crate) struct Core {
     pub(crate) peer_book: Arc<PeerBook>,
     pub(crate) roster: Roster,
     pub(crate) contacts: broadcast::Sender<Contact>,
-    /// What the replica was at its start. Swarm and endpoint are made for that.
+    /// The seat, or follower role, with which the replica started. The swarm and the endpoint were
+    /// set up for it, so a change of role requires a restart.
     pub(crate) started_as: NodeId,
-    /// The key that waits to replace the replica's own.
+    /// The key that is prepared to replace the replica's current one.
     pub(crate) next_key: Option<PublicKey>,
     pub(crate) events: Arc<Events>,
     pub(crate) clock: Clock,
@@ -77,28 +85,30 @@ pub(crate) struct Core {
     pub(crate) waiting: Waiting,
     pub(crate) room: Room,
     pub(crate) disk_space: DiskSpace,
-    /// Hand-overs that have come during a pause. The roster knows them, so nobody would be asked
-    /// for them again.
+    /// Hand-overs that arrived during a pause and still have to be stored. They must not be
+    /// dropped. The in-memory roster has already added them, so this node would never request them
+    /// again.
     pub(crate) deferred: BTreeMap<(ShardAddress, Epoch), Job>,
-    /// Results of programs that have come during a pause. The core waits for them, and nobody would
-    /// repeat them.
+    /// Results from the programs thread that arrived during a pause. They must be kept, because the
+    /// core waits for them and they are not sent twice.
     pub(crate) deferred_results: Vec<Job>,
     /// Why another thread of the replica has failed.
     pub(crate) failure: Option<String>,
-    /// Dropped when the thread ends.
+    /// Signals the end of the thread by being dropped.
     pub(crate) _alive: watch::Sender<()>,
     pub(crate) questions: Vec<Question>,
-    /// Pending requests for the state.
+    /// Peers' state sync requests, which are answered after the next commit.
     pub(crate) sync_requests: Vec<(sync::Ask, oneshot::Sender<sync::Answer>)>,
     pub(crate) state_server: StateServer,
     /// The replica's configuration, needed again when its state is replaced.
     pub(crate) config: Config,
     pub(crate) secrets: ReplicaSecrets,
     pub(crate) adoption: Option<Box<Adoption>>,
-    /// Whether the ledger is an empty stand-in for the start state of a restarted network. Nothing
-    /// may be executed on it.
+    /// Whether the ledger is an empty placeholder for the missing start state of a restarted
+    /// network. Nothing may be executed on it.
     pub(crate) lacks_state: bool,
-    /// For a follower: where its queries go. It sends nothing else.
+    /// The queue for a follower's requests to replicas, which are all that a follower sends. `None`
+    /// for a committee member.
     pub(crate) queries: Option<mpsc::Sender<(NodeId, message::Ask)>>,
 }
 
@@ -126,27 +136,28 @@ impl Core {
                 self.deadline().map_or(NAP_MAX, |at| Duration::from_micros(at.saturating_sub(now)));
             let first = self.jobs.recv_timeout(wait.min(NAP_MAX));
             let mut taken = first.as_ref().map_or(1, Job::inputs);
-            let mut going = match first {
-                Ok(job) => self.take(job, &mut effects),
+            let mut is_running = match first {
+                Ok(job) => self.process_job(job, &mut effects),
                 Err(RecvTimeoutError::Timeout) => true,
                 Err(RecvTimeoutError::Disconnected) => false,
             };
-            while going && taken < BURST_MAX {
+            while is_running && taken < BURST_MAX {
                 let Ok(job) = self.jobs.try_recv() else { break };
                 taken = taken.saturating_add(job.inputs());
-                going = self.take(job, &mut effects);
+                is_running = self.process_job(job, &mut effects);
             }
-            // Timers run last, so that all calls of the group leave in one batch and one entry.
+            // Run the timers after the jobs. A tick sends out what is waiting, so all of the
+            // group's payments then share one batch, and all its operations share one log entry.
             if !self.disk_space.is_short() {
                 self.take_input(Input::Tick, &mut effects);
             }
-            self.finish(effects)?;
+            self.commit_and_send(effects)?;
             // Answer after the commit: an answer must not reveal a state that a crash could undo.
             for question in std::mem::take(&mut self.questions) {
                 question(&self.replica, &self.disk);
             }
             for (ask, reply) in std::mem::take(&mut self.sync_requests) {
-                // The requester may be gone.
+                // The requester may have given up.
                 drop(reply.send(self.state_server.answer(
                     &mut self.replica,
                     &self.disk,
@@ -157,7 +168,7 @@ impl Core {
             if let Some(adoption) = self.adoption.take() {
                 self.adopt(*adoption)?;
             }
-            if !going {
+            if !is_running {
                 // Sync everything that was written without a sync.
                 self.indexer.flush()?;
                 return self.disk.commit(Durability::Synced);
@@ -165,15 +176,15 @@ impl Core {
         }
     }
 
-    /// When the replica needs its next timer.
+    /// Returns when the replica's next timer is due. A paused replica has no timers.
     fn deadline(&self) -> Option<u64> {
         self.replica.deadline().filter(|_| !self.disk_space.is_short())
     }
 
-    /// Pauses while there is too little disk space.
+    /// Pauses the replica when disk space runs low, and resumes it when there is enough again.
     fn check_disk_space(&mut self, effects: &mut Effects) {
         let dir = self.disk.store().dir();
-        if !self.disk_space.look(self.clock.now(), || free_bytes(dir)) {
+        if !self.disk_space.check(self.clock.now(), || free_bytes(dir)) {
             return;
         }
         let (node, paused) = (self.replica.me(), self.disk_space.reason());
@@ -183,9 +194,10 @@ impl Core {
                 warn!(%node, "there is enough disk space again: the replica continues");
                 let results = std::mem::take(&mut self.deferred_results);
                 for job in std::mem::take(&mut self.deferred).into_values().chain(results) {
-                    self.take(job, effects);
+                    self.process_job(job, effects);
                 }
-                // As after any absence, ask the others what they know about it and its peers.
+                // The replica was effectively offline, so treat every other member as newly
+                // connected. That makes it ask them what it has missed.
                 let committee = self.replica.committee().clone();
                 for replica in committee.indices().filter(|replica| *replica != node.replica) {
                     self.take_input(Input::Met(NodeId { replica, ..node }), effects);
@@ -195,9 +207,10 @@ impl Core {
         self.with_status(|status| status.paused = paused);
     }
 
-    /// Drops jobs that would need writes while the replica is paused. Peers will repeat what it
-    /// misses.
-    fn leave(&mut self, job: Job) -> Option<Job> {
+    /// Filters a job while the replica is paused, and returns it only if it needs no write.
+    /// Hand-overs and program results are deferred, and the rest is dropped or refused. Peers
+    /// retransmit the messages that the replica misses.
+    fn filter_while_paused(&mut self, job: Job) -> Option<Job> {
         match job {
             Job::Messages(messages, _) => {
                 for (from, message) in messages {
@@ -213,7 +226,7 @@ impl Core {
                 None
             }
             Job::Evidence(..) | Job::Met(_) | Job::Await(_) | Job::Approve(_) => None,
-            // Their clients are told that nobody answers here.
+            // Dropping the reply channels tells the clients that this replica is unavailable.
             Job::Operate(_) | Job::Confirm(_) => None,
             Job::Submit(calls) => {
                 calls.into_iter().for_each(|call| call.refuse(&SubmitError::DiskFull));
@@ -234,9 +247,11 @@ impl Core {
         }
     }
 
-    /// Returns `false` if the replica has to stop.
-    fn take(&mut self, job: Job, effects: &mut Effects) -> bool {
-        let job = if self.disk_space.is_short() { self.leave(job) } else { Some(job) };
+    /// Processes one job, adding its effects to the group's. Returns `false` if the replica has to
+    /// stop.
+    fn process_job(&mut self, job: Job, effects: &mut Effects) -> bool {
+        let job =
+            if self.disk_space.is_short() { self.filter_while_paused(job) } else { Some(job) };
         let Some(job) = job else { return true };
         match job {
             Job::Messages(messages, _) => messages.into_iter().for_each(|(from, message)| {
@@ -296,9 +311,12 @@ impl Core {
         true
     }
 
-    /// Continues from a later cut that was fetched from others, and whose bulk the store has: one
-    /// synced write set, then the same steps as at a start. The replica's own votes and its open
-    /// batches remain in its store.
+    /// Switches to the state of a later cut that was fetched from peers, unless the replica has
+    /// reached that cut by itself.
+    ///
+    /// Most of the new state is already in the store, beside the old one. One synced write set
+    /// makes it the current state, and the replica then recovers from the store as it does at
+    /// startup. The replica's own votes and unfinished batches remain in the store.
     fn adopt(&mut self, adoption: Adoption) -> Result<(), StoreError> {
         let Adoption { ledger, writes, done } = adoption;
         let is_news = ledger.epoch() > self.replica.decided();
@@ -329,7 +347,8 @@ impl Core {
             let epoch = replica.decided().0;
             (self.replica, self.state_server, self.lacks_state) =
                 (replica, StateServer::default(), false);
-            // Clients with pending payments and operations are told to retry.
+            // Dropping the reply channels tells clients with pending payments and operations to
+            // retry.
             (self.replies, self.waiting) = (Replies::default(), Waiting::default());
             self.with_status(|status| {
                 (status.epoch, status.voting, status.not_voting) = (epoch, false, not_voting)
@@ -341,6 +360,9 @@ impl Core {
         Ok(())
     }
 
+    /// Steps the state machine with one input, and adds the effects to those of the group. While
+    /// the ledger is only a placeholder, all messages except hand-overs, headers and times are
+    /// dropped.
     fn take_input(&mut self, input: Input, effects: &mut Effects) {
         if let Input::Message(_, message) = &input
             && self.lacks_state
@@ -361,7 +383,7 @@ impl Core {
         if let (Some((from, kind)), Some(reason)) = (received, step.ignored) {
             debug!(node = %self.replica.me(), %from, kind, %reason, "message ignored");
         }
-        self.state_server.look(&mut self.replica, now);
+        self.state_server.update_hold(&mut self.replica, now);
         self.add_step(step, effects);
     }
 
@@ -370,7 +392,8 @@ impl Core {
         if let Some(job) = step.run {
             self.programs.run(job, self.replica.behind());
         }
-        // The group keeps the rows of the index. All other writes are read by the next steps.
+        // Hold back the index rows for the index thread. All other writes go to `disk` now, because
+        // later steps read them.
         effects.writes.extend(step.writes.extract_if(.., |write| index::is_deferrable(write)));
         self.disk.push(step.writes);
         effects.sync |= step.sync;
@@ -378,12 +401,13 @@ impl Core {
     }
 
     /// Commits the group's writes, then sends its messages.
-    fn finish(&mut self, effects: Effects) -> Result<(), StoreError> {
+    fn commit_and_send(&mut self, effects: Effects) -> Result<(), StoreError> {
         if let Some(failure) = self.disk.failure() {
             return Err(failure);
         }
         self.disk.commit(if effects.sync { Durability::Synced } else { Durability::Buffered })?;
-        // Before any answer leaves: a client that has one must be able to read its effect.
+        // Publish the new state of the shared objects before any reply is sent. A client that has
+        // its reply can then read the effect of its operation.
         let objects = self.replica.ledger().live_objects();
         self.objects.send_if_modified(|known| {
             let is_new = known.ran() != objects.ran();
@@ -392,7 +416,8 @@ impl Core {
             }
             is_new
         });
-        // Peers first: the shard waits for them, and nobody waits for clients.
+        // Send to peers before replying to clients, because the whole shard waits for these
+        // messages.
         self.send_messages(&effects.out);
         for effect in effects.out {
             match effect {
@@ -426,12 +451,12 @@ impl Core {
         });
         self.room.set(self.replica.room());
         self.gauges.beat(self.clock.now(), self.replica.behind(), self.replica.cut_time_us());
-        self.gauges.serves(self.state_server.held_bytes(), self.state_server.needed_from());
+        self.gauges.set_serving(self.state_server.held_bytes(), self.state_server.needed_from());
         Ok(())
     }
 
-    /// Publishes the round trip and how the clock compares with the peers', and warns when the
-    /// clock has become wrong.
+    /// Publishes the round-trip time and the clock's offset from the peers, and logs a warning when
+    /// the offset becomes too large.
     fn note_clock(&self) {
         let now = self.replica.clock();
         let mut before = now;
@@ -454,14 +479,14 @@ impl Core {
         }
     }
 
-    /// Sends the messages among `effects`. Those for one replica leave together.
+    /// Sends the messages among `effects`. All messages for one replica are queued together.
     fn send_messages(&self, effects: &[Effect]) {
         let me = self.replica.me();
         let mut outgoing: BTreeMap<NodeId, Vec<Bytes>> = BTreeMap::new();
         for effect in effects {
             match (effect, &self.queries) {
                 (Effect::Send(_, Message::Ask(ask)), _) if self.is_left_to_stream(ask) => {}
-                // If the queue is full, the core will ask again.
+                // If the queue is full, the request is dropped and the core repeats it later.
                 (Effect::Send(to, Message::Ask(ask)), Some(queries)) => {
                     drop(queries.try_send((*to, ask.clone())))
                 }
@@ -477,7 +502,7 @@ impl Core {
                     }
                 }
                 (Effect::Publish(header), None) => {
-                    // A network of one shard has nobody to tell.
+                    // In a network of one shard there is no other shard to publish the header to.
                     let Some(triad) = header.header.shard.parent() else { continue };
                     let body = Bytes::from(hierarchy::Message::Header(header.clone()).to_bytes());
                     if let Err(refused) = self.swarm.publish(&topic(&triad), body) {
@@ -495,8 +520,8 @@ impl Core {
         }
     }
 
-    /// Whether the stream of cuts makes a request superfluous. If the stream fails after all, the
-    /// core repeats the request.
+    /// Returns whether a request can be skipped because the stream task, which downloads decided
+    /// cuts in order, is fetching the same data. If the stream fails, the core repeats the request.
     fn is_left_to_stream(&self, ask: &message::Ask) -> bool {
         use message::Ask::{Batch, Chain, Cut, Log};
         match ask {
@@ -563,8 +588,10 @@ impl Core {
         self.events.publish(event);
     }
 
-    /// A hand-over is stored: a peer that has proven the old key of a seat no longer counts as that
-    /// replica.
+    /// Handles a hand-over that the state machine has stored. This adds it to the roster and
+    /// disconnects the peers that authenticated with a replaced key. If this replica has lost its
+    /// seat, or its next key has been given the seat, the status is marked so that the replica gets
+    /// restarted in its new role.
     fn handed_over(&self, hand_over: &HandOver) {
         let (me, shard, epoch) = (self.config.node, hand_over.header.shard, hand_over.header.epoch);
         if let Err(refused) = self.roster.take(hand_over, &RealChecker) {

@@ -6,23 +6,24 @@
 
 use std::path::Path;
 
-/// Default space to keep free. It suffices for the store's background writes: memory tables, and
-/// merged tables beside the old ones.
+/// The default disk space to keep free, in MiB. It is enough for the store's background writes,
+/// which flush memtables and write compacted tables next to the old ones.
 pub const DISK_RESERVE_MIB: u32 = 1024;
 
-/// Interval between checks, microseconds. No disk fills the reserve in that time.
-const LOOK_US: u64 = 100_000;
+/// The interval between checks, in microseconds. No disk can fill the reserve in that time.
+const CHECK_INTERVAL_US: u64 = 100_000;
 
-/// A paused replica continues only with this much more space, so that it does not alternate.
+/// The extra space that a paused replica needs in order to resume, so that it does not flap between
+/// the two states.
 const MARGIN_BYTES: u64 = 64 << 20;
 
-/// The known disk space.
+/// Tracks whether the free disk space is below the reserve.
 #[derive(Debug)]
 pub(crate) struct DiskSpace {
     reserve: u64,
-    /// When to check next.
+    /// When the next check is due, in microseconds.
     due: u64,
-    /// The free space, if it was too little.
+    /// The free bytes at the last check, if they were too few.
     short: Option<u64>,
 }
 
@@ -31,15 +32,15 @@ impl DiskSpace {
         DiskSpace { reserve: u64::from(reserve_mib) << 20, due: 0, short: None }
     }
 
-    /// Checks the free space if it is time. Returns whether the replica must pause or can continue
-    /// now.
-    pub(crate) fn look(&mut self, now: u64, free: impl FnOnce() -> Option<u64>) -> bool {
+    /// Checks the free space if a check is due. Returns `true` if the replica has to switch between
+    /// running and paused.
+    pub(crate) fn check(&mut self, now: u64, free: impl FnOnce() -> Option<u64>) -> bool {
         if now < self.due {
             return false;
         }
-        self.due = now.saturating_add(LOOK_US);
+        self.due = now.saturating_add(CHECK_INTERVAL_US);
         let wanted = self.reserve.saturating_add(if self.is_short() { MARGIN_BYTES } else { 0 });
-        // If the system does not tell, the replica runs until a write fails.
+        // If the free space cannot be determined, the replica runs until a write fails.
         let short = free().filter(|free| *free < wanted);
         let is_news = short.is_some() != self.is_short();
         self.short = short;
@@ -65,7 +66,7 @@ impl DiskSpace {
     }
 }
 
-/// Bytes available to an unprivileged process.
+/// Returns the bytes that an unprivileged process can still write to the file system of `dir`.
 pub fn free_bytes(dir: &Path) -> Option<u64> {
     let found = rustix::fs::statvfs(dir).ok()?;
     found.f_bavail.checked_mul(found.f_frsize)
@@ -86,17 +87,17 @@ mod tests {
             (100, false, false),
         ];
         for (step, (free_mib, is_news, is_short)) in (1u64..).zip(steps) {
-            let now = step.saturating_mul(LOOK_US);
-            assert_eq!(disk_space.look(now, || Some(free_mib << 20)), is_news, "{free_mib} MiB");
+            let now = step.saturating_mul(CHECK_INTERVAL_US);
+            assert_eq!(disk_space.check(now, || Some(free_mib << 20)), is_news, "{free_mib} MiB");
             assert_eq!(
                 (disk_space.is_short(), disk_space.reason().is_some()),
                 (is_short, is_short),
                 "{free_mib} MiB"
             );
             // The next check is not due yet.
-            assert!(!disk_space.look(now, || Some(0)));
+            assert!(!disk_space.check(now, || Some(0)));
         }
-        assert!(!disk_space.look(u64::MAX, || None) && !disk_space.is_short());
+        assert!(!disk_space.check(u64::MAX, || None) && !disk_space.is_short());
     }
 
     #[test]

@@ -1,8 +1,8 @@
-//! Passes the core's events on: stages of payments to [`watches`](crate::watches) and subscribers,
-//! and headers to subscribers.
+//! Distributes the core's events. The stages that payments reach go to [`watches`](crate::watches)
+//! and subscribers, and certified headers go to subscribers.
 //!
-//! It runs on the core's thread. While no client waits or subscribes, an event costs three atomic
-//! operations. An event for many payments is encoded once for all subscribers.
+//! This code runs on the core thread. While no client waits or subscribes, an event costs three
+//! atomic operations. An event for many payments is encoded once for all subscribers.
 
 use crate::recent::Recent;
 use crate::watches::{Reached, Watches};
@@ -24,7 +24,7 @@ use tokio::sync::{broadcast, watch};
 /// Maximum number of ids in one event of topic `stages`.
 pub const IDS_MAX: usize = 1_024;
 
-/// Counters that tell subscriptions when to look again. Only their changes have a meaning.
+/// Counters that tell subscriptions when to query again. Only a change matters, not the value.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Activity {
     /// Changes when a payment reaches a stage, or a cut changes an account.
@@ -34,7 +34,7 @@ pub struct Activity {
 }
 
 impl Activity {
-    /// Advances these counters. Returns whether any has changed.
+    /// Increments the selected counters. Returns whether any was selected.
     pub fn count(&mut self, payments: bool, headers: bool) -> bool {
         self.payments = self.payments.wrapping_add(payments.into());
         self.headers = self.headers.wrapping_add(headers.into());
@@ -42,7 +42,7 @@ impl Activity {
     }
 }
 
-/// Consecutive payments that have reached the same stage, not published yet.
+/// A buffer of consecutive payments that have reached the same stage and are not published yet.
 #[derive(Debug, Default)]
 struct Run {
     head: Option<(Stage, Option<Epoch>)>,
@@ -53,7 +53,7 @@ struct Run {
 #[derive(Debug, Default)]
 struct GivenUp {
     payments: HashMap<PaymentId, (Instant, SignedPayment, Reject)>,
-    /// In the order in which they were abandoned; may have duplicates.
+    /// The ids in the order in which they were abandoned. An id may occur more than once.
     order: VecDeque<(Instant, PaymentId)>,
 }
 
@@ -66,7 +66,8 @@ impl GivenUp {
             && (self.order.len() > GIVEN_UP_MAX || at.elapsed() > GIVEN_UP_KEPT)
         {
             self.order.pop_front();
-            // If the payment was abandoned again, it has a later entry.
+            // Keep the payment if it was abandoned again later, because it then has a newer entry
+            // in `order`.
             if self.payments.get(&id).is_some_and(|(newest, ..)| *newest == at) {
                 self.payments.remove(&id);
             }
@@ -85,7 +86,7 @@ struct Subscriber {
 pub struct Events {
     /// The calls that wait for payments.
     pub watches: Arc<Watches>,
-    /// What has happened in the last minutes.
+    /// The record of payments and operations in the last few minutes.
     pub recent: Arc<Recent>,
     subscribers: Mutex<Vec<Subscriber>>,
     /// One bit for each stage with subscribers.
@@ -95,7 +96,7 @@ pub struct Events {
     headers: broadcast::Sender<Arc<CertifiedHeader>>,
     activity: watch::Sender<Activity>,
     late_records: watch::Sender<()>,
-    /// Whether payments have moved since the last flush.
+    /// Whether any payment or balance has changed since the last flush.
     has_moved: AtomicBool,
     /// The root of the accounts at the newest cut.
     accounts: Mutex<Digest>,
@@ -119,13 +120,13 @@ impl Default for Events {
     }
 }
 
-/// A stage's bit in `subscribed`; 0 for stages without events.
+/// Returns the bit for `stage` in `subscribed`, or 0 if clients cannot subscribe to that stage.
 fn bit(stage: Stage) -> usize {
     STAGES_FOLLOWED.iter().position(|other| *other == stage).map_or(0, |index| 1 << index)
 }
 
 impl Events {
-    /// Sends each payment that reaches one of `stages` to the sink until that is closed.
+    /// Sends each payment that reaches one of `stages` to `sink`, until the sink is closed.
     pub fn subscribe(&self, stages: Vec<Stage>, sink: EventSink) {
         let mut subscribers = lock(&self.subscribers);
         subscribers.retain(|subscriber| !subscriber.sink.is_closed());
@@ -138,8 +139,8 @@ impl Events {
         self.subscribed.store(stages.fold(0, |bits, stage| bits | bit(*stage)), Ordering::Release);
     }
 
-    /// Publishes an event. Steps of payments with the same stage and epoch are collected until
-    /// [`Self::flush`].
+    /// Publishes an event. Events for single payments with the same stage and epoch are buffered
+    /// until [`Self::flush`].
     pub fn publish(&self, event: &Event) {
         if matches!(
             event,
@@ -170,7 +171,8 @@ impl Events {
                 self.flush();
                 lock(&self.given_up).note(*id, payment.as_ref().clone(), reject.clone());
                 self.watches.gave_up(*id, reject);
-                // Void slots are published with their cut.
+                // If the payment was abandoned because its slot is void, do not notify subscribers
+                // here. They are told when the cut that voids the slot is published.
                 let stage = end_stage(reject);
                 if stage != Stage::Void {
                     self.notify(stage, None, &[*id]);
@@ -186,26 +188,26 @@ impl Events {
         }
     }
 
-    /// Takes the root of the accounts after a cut. Fees and the payments of objects change it
-    /// without an event.
+    /// Records the accounts' root after a cut, and counts a change as activity. This is needed
+    /// because fees and objects' payments change balances without an event.
     pub(crate) fn executed(&self, accounts: Digest) {
         if std::mem::replace(&mut *lock(&self.accounts), accounts) != accounts {
             self.has_moved.store(true, Ordering::Relaxed);
         }
     }
 
-    /// Subscribes to the activity of the own shard.
+    /// Subscribes to the activity counters of this replica's shard.
     pub fn activity(&self) -> watch::Receiver<Activity> {
         self.activity.subscribe()
     }
 
-    /// Subscribes to the arrival of applied records whose batches are in a cut already. Such a
-    /// record may complete a receipt.
+    /// Subscribes to notifications that an applied record has arrived late, after its batch was
+    /// included in a cut. Such a record may still be the one that a receipt lacks for its quorum.
     pub fn late_records(&self) -> watch::Receiver<()> {
         self.late_records.subscribe()
     }
 
-    /// Subscribes to certified headers of the own shard.
+    /// Subscribes to the certified headers of this replica's shard.
     pub fn headers(&self) -> broadcast::Receiver<Arc<CertifiedHeader>> {
         self.headers.subscribe()
     }
@@ -226,7 +228,7 @@ impl Events {
         run.ids.push(id);
     }
 
-    /// Publishes the collected steps.
+    /// Publishes the buffered events, and wakes the subscriptions that watch for activity.
     pub fn flush(&self) {
         if self.has_moved.swap(false, Ordering::Relaxed) {
             self.activity.send_if_modified(|activity| activity.count(true, false));
@@ -269,7 +271,7 @@ impl Events {
     }
 }
 
-/// The epoch of an event: none before `final`.
+/// Returns the epoch to report with a stage. Stages before `final` have none.
 fn epoch_of(stage: smt_consensus::Stage, epoch: Epoch) -> Option<Epoch> {
     (stage >= smt_consensus::Stage::Final).then_some(epoch)
 }

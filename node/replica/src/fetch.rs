@@ -1,11 +1,14 @@
-//! Fetches the shard's state for a running replica that is too far behind to catch up by itself.
+//! Fetches the shard's state for a running replica that is too far behind to catch up cut by cut.
 //!
-//! | step | memory beside the replica's | after a crash |
+//! The store has two *sides* for the ledger. The replica runs on one, while the fetched state is
+//! written to the other, the *spare side*.
+//!
+//! | step | extra memory | after a crash |
 //! | --- | --- | --- |
-//! | fetch the state into a file | a few chunks | goes on from the file |
-//! | build its ledger from the file | the state, once | the same |
-//! | write it to the store's spare side, in parts | a part more | the store has the old state, and the spare side is cleared |
-//! | the core changes sides, in one write set | none from here on | the store has the old state or the new one |
+//! | fetch the state into a file | a few chunks | the fetch resumes from the file |
+//! | build its ledger from the file | one copy of the state | the fetch resumes from the file |
+//! | write it to the store's spare side, in parts | that copy and one part | the store has the old state, and the spare side is cleared |
+//! | the core switches sides, in one write set | none from here on | the store has the old state or the new one |
 //! | delete the old state, in parts | | the spare side is cleared |
 
 use crate::gauges::Pulse;
@@ -30,14 +33,14 @@ use tracing::{info, warn};
 pub(crate) const FILE: &str = "snapshot.part";
 
 /// Interval between checks whether the replica is too far behind.
-const LOOK: Duration = Duration::from_secs(10);
+const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 
-/// The pause between two searches of a node that has no state at all, after a restart of its
-/// network.
-const EMPTY_LOOK: Duration = Duration::from_millis(200);
+/// The interval between searches for a state while the node has none at all, which can happen after
+/// a restart of the network.
+const CHECK_INTERVAL_WITHOUT_STATE: Duration = Duration::from_millis(200);
 
-/// Longest interval after fetched states did not fit on the disk.
-const LOOK_MAX: Duration = Duration::from_secs(600);
+/// The longest interval between attempts when fetched states keep failing to fit on the disk.
+const CHECK_INTERVAL_MAX: Duration = Duration::from_secs(600);
 
 /// Why a fetch has ended without a state.
 #[derive(Debug, thiserror::Error)]
@@ -56,14 +59,14 @@ enum FetchError {
     Stopped,
 }
 
-/// The replica and what fetching needs.
+/// The task that fetches a state whenever the replica needs one.
 pub(crate) struct Fetch {
     pub(crate) handle: Arc<ReplicaHandle>,
     pub(crate) peer_book: Arc<PeerBook>,
     pub(crate) dir: PathBuf,
     pub(crate) network: Arc<Network>,
-    /// Whether the node has started without the start state of its shard, so that it needs a state
-    /// however young the network is.
+    /// Whether the node started without its shard's start state. It then has to fetch a state even
+    /// if the network has only just begun.
     pub(crate) lacks_state: bool,
 }
 
@@ -73,20 +76,24 @@ impl Fetch {
         let node = self.handle.node();
         let (swarm, peer_book) = (self.handle.swarm().clone(), self.peer_book.clone());
         let search = Search { node, swarm, peer_book, roster: self.handle.gate.roster().clone() };
-        let (mut pause, mut watch) = (LOOK, Watch::default());
+        let (mut pause, mut watch) = (CHECK_INTERVAL, Watch::default());
         self.clear_spare_side().await;
         loop {
-            let need = watch.look(self.handle.status().epoch, &self.handle.pulse());
+            let need = watch.assess(self.handle.status().epoch, &self.handle.pulse());
             let is_empty = self.lacks_state && self.handle.status().epoch == 0;
             match self.fetch(&search, if is_empty { Need::Yes } else { need }).await {
-                Ok(Some(cut)) => (pause, watch) = (LOOK, Watch::after(cut, &self.handle.pulse())),
-                Ok(None) => pause = if is_empty { EMPTY_LOOK } else { LOOK },
+                Ok(Some(cut)) => {
+                    (pause, watch) = (CHECK_INTERVAL, Watch::after(cut, &self.handle.pulse()))
+                }
+                Ok(None) => {
+                    pause = if is_empty { CHECK_INTERVAL_WITHOUT_STATE } else { CHECK_INTERVAL }
+                }
                 Err(FetchError::Stopped) => return,
-                // The replica cannot use a state now, and the fetched one may be what fills the
-                // disk. The next one may not fit either.
+                // The fetched file may be what fills the disk, and a paused replica cannot use it,
+                // so delete it. Back off, because the next state may not fit either.
                 Err(FetchError::Paused) => {
                     if std::fs::remove_file(self.dir.join(FILE)).is_ok() {
-                        pause = pause.saturating_mul(2).min(LOOK_MAX);
+                        pause = pause.saturating_mul(2).min(CHECK_INTERVAL_MAX);
                     }
                 }
                 Err(error) => {
@@ -101,7 +108,8 @@ impl Fetch {
         }
     }
 
-    /// Fetches and uses a state if it is needed. Returns the epoch and the time of its cut.
+    /// Fetches and adopts a state if the replica needs one. Returns the epoch and time of the
+    /// adopted cut.
     async fn fetch(&self, search: &Search, need: Need) -> Result<Option<(Epoch, u64)>, FetchError> {
         if need == Need::No {
             return Ok(None);
@@ -111,18 +119,25 @@ impl Fetch {
         let report = |step| match step {
             Step::Needed => {
                 info!(%node, epoch = own.0, "too far behind to catch up cut by cut: fetching the state");
-                self.tell("fetching the shard's state".to_owned(), 0);
-                // Blocks, so that it arrives before the state. If the core has ended, the next job
-                // fails.
+                self.set_sync_status("fetching the shard's state".to_owned(), 0);
+                // Tell the core to expect a new state. Use a blocking send, so that this job
+                // reaches the core before the state does. An error means that the core has ended.
+                // It is ignored here, because sending the next job fails too.
                 drop(block_in_place(|| self.handle.jobs.send(Job::Expect(true))));
             }
             Step::Progress(progress) => {
                 info!(%node, has = %progress, "fetching the state");
-                self.tell(format!("fetching the shard's state: {progress}"), progress.percent);
+                self.set_sync_status(
+                    format!("fetching the shard's state: {progress}"),
+                    progress.percent,
+                );
             }
             Step::Credits(shard, missing) => {
                 info!(%node, %shard, missing, "fetching the credits that another shard has not consumed");
-                self.tell(format!("fetching the last {missing} credits to shard {shard}"), 100);
+                self.set_sync_status(
+                    format!("fetching the last {missing} credits to shard {shard}"),
+                    100,
+                );
             }
         };
         let found = tokio::select! {
@@ -134,23 +149,24 @@ impl Fetch {
         if found.is_some() {
             let adopted = self.adopt(own).await;
             self.handle.with_status(|status| status.syncing = None);
-            // If the core has ended, the next start does it.
+            // If the core has ended, the spare side is cleared at the next start instead.
             if !matches!(adopted, Err(FetchError::Stopped)) {
                 self.clear_spare_side().await;
             }
             cut = adopted?;
         }
-        // Usually there is no such file.
+        // Ignore errors, because usually nothing was fetched and the file does not exist.
         drop(block_in_place(|| std::fs::remove_file(&file)));
         Ok(cut)
     }
 
-    /// Replaces the replica's state by that in the file. Returns the epoch and the time of its cut,
-    /// unless the replica was as far already.
+    /// Replaces the replica's state with the one in the file. Returns the epoch and time of its
+    /// cut, or `None` if the replica had already reached that cut.
     ///
-    /// A pause must not cancel this: the spare side may be cleared only once the core has answered.
+    /// This future must not be cancelled when the replica pauses. The caller clears the spare side
+    /// next, which is safe only once the core has answered whether it has switched to that side.
     async fn adopt(&self, own: Epoch) -> Result<Option<(Epoch, u64)>, FetchError> {
-        self.tell("storing the shard's state".to_owned(), 100);
+        self.set_sync_status("storing the shard's state".to_owned(), 100);
         let (node, file, network) = (self.handle.node(), self.dir.join(FILE), self.network.clone());
         let state = on_thread(move |_| {
             Ok(ShardState::read(&file, &network, &RealChecker).map_err(Box::new)?)
@@ -169,7 +185,8 @@ impl Fetch {
         if !is_taken && self.handle.status().paused.is_some() {
             return Err(FetchError::Paused);
         }
-        // They are stored now. The roster refuses those that it has already.
+        // The hand-overs are now stored, so add them to the roster of committees. Errors are
+        // ignored, because the roster refuses those that it already has.
         for hand_over in state.hand_overs.iter().filter(|_| is_taken) {
             drop(block_in_place(|| self.handle.gate.roster().take(hand_over, &RealChecker)));
         }
@@ -187,14 +204,14 @@ impl Fetch {
         }
     }
 
-    /// Ends when the replica pauses for lack of disk space.
+    /// Resolves when the replica pauses for lack of disk space.
     async fn until_paused(&self) {
         while self.handle.status().paused.is_none() {
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     }
 
-    fn tell(&self, text: String, percent: u8) {
+    fn set_sync_status(&self, text: String, percent: u8) {
         self.handle.with_status(|status| {
             (status.syncing, status.fetched_percent) = (Some(text), Some(percent))
         });
@@ -205,8 +222,8 @@ impl Fetch {
     }
 }
 
-/// Runs long work so that the node can stop meanwhile. The work can ask whether its result is still
-/// wanted.
+/// Runs long work on a blocking thread, so that the node can stop in the meantime. The work
+/// receives a callback that tells whether its result is still wanted.
 async fn on_thread<T: Send + 'static>(
     work: impl FnOnce(&dyn Fn() -> bool) -> Result<T, FetchError> + Send + 'static,
 ) -> Result<T, FetchError> {
@@ -221,11 +238,12 @@ async fn on_thread<T: Send + 'static>(
 fn clear_spare_side(
     store: &Arc<Store>,
     shard: ShardAddress,
-    goes_on: &dyn Fn() -> bool,
+    should_continue: &dyn Fn() -> bool,
 ) -> Result<(), FetchError> {
     let disk = Disk::new(store.clone());
-    let is_clear = store.commit_in_parts(&mut ShardLedger::spare_rows(shard, &disk)?, goes_on)?;
-    // An unreadable row looks like the end.
+    let is_clear =
+        store.commit_in_parts(&mut ShardLedger::spare_rows(shard, &disk)?, should_continue)?;
+    // A read error ends the iteration as if there were no more rows, so check for one explicitly.
     match disk.failure() {
         Some(failure) => Err(failure.into()),
         None if is_clear => Ok(()),
@@ -237,44 +255,48 @@ fn clear_spare_side(
 fn store_beside(
     store: &Arc<Store>,
     mut state: ShardState,
-    goes_on: &dyn Fn() -> bool,
+    should_continue: &dyn Fn() -> bool,
 ) -> Result<ShardState, FetchError> {
-    clear_spare_side(store, state.ledger.shard(), goes_on)?;
+    clear_spare_side(store, state.ledger.shard(), should_continue)?;
     state.ledger.move_beside(&Disk::new(store.clone()))?;
-    let is_stored = state.store_bulk(store, goes_on).map_err(Box::new)?;
+    let is_stored = state.store_bulk(store, should_continue).map_err(Box::new)?;
     if is_stored { Ok(state) } else { Err(FetchError::Paused) }
 }
 
 /// Whether the replica needs a later state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Need {
-    /// It is catching up from a fetched state.
+    /// The replica is catching up well enough from a state that it has fetched.
     No,
-    /// Its peers' progress will tell.
+    /// The replica needs a state only if its peers turn out to be far ahead.
     IfFar,
-    /// It is behind and makes no progress.
+    /// The replica is behind and makes no progress.
     Yes,
 }
 
-/// The replica's progress from one check to the next.
+/// Tracks the replica's progress between checks, to decide whether it needs a state.
 #[derive(Debug, Default)]
 struct Watch {
-    /// Its newest cut at the last check, and whether it was behind.
+    /// The replica's newest epoch at the last check, and whether it was behind then.
     last: Option<(u64, bool)>,
-    /// After a fetch: the age of its newest cut up to which another fetch would not bring it
-    /// nearer.
+    /// The lag up to which another fetch would not help, in microseconds. It is set after a fetch.
     lag_us_max: Option<u64>,
 }
 
 impl Watch {
-    /// For a replica that has just taken the state of a cut. A long fetch leaves it far behind, and
-    /// so would the next one.
+    /// Starts tracking a replica that has just adopted the state of a cut.
+    ///
+    /// The shard moves on during a fetch, so a slow fetch leaves the replica far behind. Fetching
+    /// again would leave it just as far behind. So while it makes progress, the replica may lag by
+    /// up to twice its current lag without another fetch.
     fn after((epoch, time_us): (Epoch, u64), pulse: &Pulse) -> Watch {
         let lag_us = pulse.beat_us.saturating_sub(time_us);
         Watch { last: Some((epoch.0, false)), lag_us_max: Some(lag_us.saturating_mul(2)) }
     }
 
-    fn look(&mut self, epoch: u64, pulse: &Pulse) -> Need {
+    /// Decides whether the replica needs a later state, by comparing its newest `epoch` and its lag
+    /// with those at the previous check.
+    fn assess(&mut self, epoch: u64, pulse: &Pulse) -> Need {
         let is_behind = pulse.behind > 0;
         let is_within =
             self.lag_us_max.is_some_and(|max| pulse.beat_us.saturating_sub(pulse.cut_us) <= max);
@@ -307,7 +329,7 @@ mod tests {
             (140, 440, Need::No),
             (150, 800, Need::IfFar),
         ] {
-            assert_eq!(watch.look(epoch, &pulse(epoch, now)), need, "at {now}");
+            assert_eq!(watch.assess(epoch, &pulse(epoch, now)), need, "at {now}");
         }
     }
 }

@@ -1,10 +1,13 @@
-//! The operator's permission for a replica's first start: the file `STATE/first-start`, created by
-//! `smt-node init --first-start`.
+//! The operator's permission for a replica's first start. It is the file `STATE/first-start`, which
+//! `smt-node init --first-start` creates.
 //!
-//! An empty directory looks the same whether its keys have never run or their store is missing, and
-//! only the operator knows which. A start with the permission records in the store that it has held
-//! its keys since genesis, and then deletes the file. The replica signs only after both steps are
-//! durable. So a crash in between leaves a permission for keys that have still signed nothing.
+//! A replica that has lost its store might contradict votes that it signed earlier. But an empty
+//! directory looks the same whether the store was lost or the keys have never been used, and only
+//! the operator knows which. With this file, the operator states that the keys have signed nothing.
+//!
+//! A replica that starts with the permission records in its store that it has held its keys since
+//! genesis, and then deletes the file. It signs nothing until both steps are durable. So if it
+//! crashes in between and the file remains, it is still true that the keys have signed nothing.
 
 use smt_base::durable;
 use std::io::{self, ErrorKind};
@@ -40,8 +43,8 @@ pub fn is_permitted(dir: &Path) -> bool {
 pub fn use_up(dir: &Path) -> io::Result<()> {
     match std::fs::remove_file(dir.join(FILE)) {
         Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
-        // Also without a file, because an earlier process may have died between deleting it and
-        // syncing.
+        // Sync even if the file was missing, because an earlier process may have died between
+        // deleting it and syncing.
         _ => durable::sync_dir(dir),
     }
 }

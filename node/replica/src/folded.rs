@@ -1,5 +1,9 @@
-//! The summaries of triangles in recent rounds, both those folded here and those fetched from other
+//! Keeps the summaries of triangles from recent rounds, whether computed here or fetched from other
 //! replicas.
+//!
+//! A *triangle* has three *parts*, which are shards or smaller triangles. In each *round*, about
+//! once a second, the parts' summaries are *folded* into the triangle's summary. The summary of the
+//! top triangle is the global cut.
 
 use smt_hierarchy::{Summary, Verified};
 use smt_types::message::NodeId;
@@ -11,25 +15,26 @@ use std::sync::{Mutex, PoisonError};
 /// Number of rounds that are kept.
 const ROUNDS_MAX: u64 = 64;
 
-/// Number of parts whose time is ahead that are remembered: about two hours of one shard, because
-/// provers ask for old rounds.
+/// The most entries in `Folded::ahead`, enough for about two hours of one shard. They are kept much
+/// longer than the folds, because provers request old rounds.
 const AHEAD_MAX: usize = 16_384;
 
 /// A verified message of the hierarchy, and its sender.
 pub(crate) type Received = (NodeId, Verified);
 
-/// A triangle and its three parts.
+/// The summary of a triangle, and the summaries of its three parts.
 pub type Fold = (Summary, Vec<Summary>);
 
-/// The results of the hierarchy.
+/// The summaries that the hierarchy has produced in recent rounds.
 #[derive(Debug)]
 pub struct Folded {
     round_us: u64,
-    /// By round and triangle.
+    /// The folds, keyed by round and triangle.
     folds: Mutex<BTreeMap<(u64, ShardAddress), Fold>>,
-    /// The epochs of parts that are stamped after the end of their round, by round and part.
+    /// The epochs of parts whose clock was ahead, so that their timestamp lies after the end of the
+    /// round in which they were folded. The key is the round and the part.
     ahead: Mutex<BTreeMap<(u64, ShardAddress), Epoch>>,
-    /// Snapshots received by gossip, by the level of the triangle.
+    /// The number of snapshots received by gossip, indexed by the level of their triangle.
     received: [AtomicU64; ShardAddress::MAX_LEVEL as usize + 1],
 }
 
@@ -43,14 +48,15 @@ impl Folded {
         }
     }
 
-    /// A triangle in a round.
+    /// Returns the fold of `triangle` in `round`, if it is known.
     pub fn triangle(&self, round: u64, triangle: ShardAddress) -> Option<Fold> {
         let folds = self.folds.lock().unwrap_or_else(PoisonError::into_inner);
         folds.get(&(round, triangle)).cloned()
     }
 
-    /// The epoch with which a shard stands in a round, if the shard's time was ahead, so that its
-    /// stamps do not tell.
+    /// Returns the epoch of `shard` that was folded in `round`, but only if the shard's clock was
+    /// ahead. Normally, callers find that epoch by comparing the headers' timestamps with the end
+    /// of the round, which fails in this case.
     pub fn epoch_ahead(&self, round: u64, shard: ShardAddress) -> Option<Epoch> {
         self.ahead.lock().unwrap_or_else(PoisonError::into_inner).get(&(round, shard)).copied()
     }
@@ -63,7 +69,8 @@ impl Folded {
         cuts.next().map(|(summary, _)| summary.clone())
     }
 
-    /// Time limit for headers in the cut of `round`, microseconds since 1970.
+    /// Returns the end of `round`, in microseconds since 1970. Headers stamped up to then belong to
+    /// the round's global cut.
     #[must_use]
     pub fn end_us(&self, round: u64) -> u64 {
         round.saturating_mul(self.round_us)
@@ -100,8 +107,8 @@ impl Folded {
         }
     }
 
-    /// Snapshots received by gossip, by the level of their triangles; that of shards is the
-    /// highest.
+    /// Returns how many snapshots have been received by gossip at each level. Single shards have
+    /// the highest level number.
     pub fn received(&self) -> impl Iterator<Item = (usize, u64)> + '_ {
         self.received
             .iter()

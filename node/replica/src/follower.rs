@@ -1,8 +1,9 @@
-//! Sends the requests of a follower's core, which has no other way to reach replicas.
+//! Sends the queries of a follower's core to replicas. Followers receive no broadcasts, so they
+//! have to request everything.
 //!
 //! Cuts come from the [`stream`](crate::stream). The core requests the rest: the time, the headers
-//! of other shards, and whatever the stream's source has left out. The answers are messages, which
-//! are verified and handled as usual.
+//! of other shards, and whatever the stream's source has left out. The answers are protocol
+//! messages, which are verified and handled as usual.
 
 use crate::handle::ReplicaHandle;
 use crate::ingress;
@@ -22,24 +23,25 @@ use tracing::debug;
 /// Maximum number of waiting queries. The core repeats what it still needs.
 pub(crate) const WAITING_MAX: usize = 256;
 
-/// How long a query waits unless the core repeats it. After that it is probably obsolete, and would
-/// only delay others.
+/// How long a query stays queued unless the core repeats it. An older query is probably obsolete,
+/// and would only delay others.
 const WAITING_PATIENCE: Duration = Duration::from_secs(2);
 
 /// Maximum number of concurrent requests.
 const ASKED_MAX: usize = 8;
 
-/// The same for one replica. It accepts six requests of a follower at a time. Forwarded calls take
-/// two, and the stream of cuts and the archive one each.
+/// The most concurrent queries to one replica. A replica accepts six concurrent requests from each
+/// follower. Two of them are left for forwarding clients' calls, one for the stream of cuts, and
+/// one for archive downloads.
 const ASKED_OF_EACH_MAX: usize = 2;
 
 /// Time limit for an answer.
-const PATIENCE: Duration = Duration::from_secs(5);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// For so long, other replicas get the queries of one that has not answered in time.
-const SHUNNED: Duration = Duration::from_secs(30);
+/// How long a replica is avoided after a request to it has timed out.
+const AVOID_AFTER_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// How long a query tries again while other requests take the room at its replica.
+/// How long a query is retried while the limit on concurrent requests to its replica is reached.
 const BUSY_PATIENCE: Duration = Duration::from_millis(50);
 
 /// Sends a follower's queries.
@@ -76,15 +78,15 @@ impl Follower {
                     continue;
                 }
             };
-            silent.retain(|_, since| since.elapsed() < SHUNNED);
+            silent.retain(|_, since| since.elapsed() < AVOID_AFTER_TIMEOUT);
             if let Some(node) = self.connected_replica(to, &silent) {
                 queries.add(Instant::now(), node, ask);
             }
         }
     }
 
-    /// The requested replica, or another connected one of its shard. One that is `silent` is chosen
-    /// only if all are.
+    /// Returns `to` if it is connected, and otherwise another connected replica of its shard.
+    /// Replicas in `silent` have timed out recently, and are chosen only if there is no other.
     fn connected_replica(&self, to: NodeId, silent: &BTreeMap<NodeId, Instant>) -> Option<NodeId> {
         let connected = self.handle.swarm().connected();
         let mut here: Vec<NodeId> =
@@ -99,8 +101,8 @@ impl Follower {
     }
 }
 
-/// Queries by their bytes, so that none is sent twice. The core makes many at once, but only two go
-/// to a replica at a time.
+/// The waiting and running queries, keyed by their encoding so that duplicates are sent only once.
+/// The core issues many at once, but only two go to a replica at a time.
 #[derive(Default)]
 struct Queries {
     waiting: BTreeMap<Vec<u8>, (Instant, NodeId, Ask)>,
@@ -108,9 +110,12 @@ struct Queries {
 }
 
 impl Queries {
-    /// A query that is already waiting moves to `node`, so a replica that hangs cannot hold it up.
+    /// Queues a query for `node`. If the same query is already waiting, it is redirected to `node`,
+    /// so that an unresponsive replica cannot hold it up.
     fn add(&mut self, now: Instant, node: NodeId, ask: Ask) {
-        // Any replica has the same answer, except for its time.
+        // Use the query itself as the key, because all replicas give the same answer and one is
+        // enough. The exception is a query for the time. Each replica has its own clock, so that
+        // query is keyed by the replica.
         let key = if matches!(ask, Ask::Follow(message::Ask::Time(_))) {
             node.to_bytes()
         } else {
@@ -119,14 +124,16 @@ impl Queries {
         if self.running.contains_key(&key) {
             return;
         }
-        // The newest query always gets a place, because older ones may all wait for one replica.
+        // If the queue is full, evict another query instead of dropping the new one. The queued
+        // ones may all be waiting for one slow replica, and must not block queries to others.
         if self.waiting.len() >= WAITING_MAX && !self.waiting.contains_key(&key) {
             self.waiting.pop_last();
         }
         self.waiting.insert(key, (now, node, ask));
     }
 
-    /// Takes a waiting query whose replica has room, and counts it as running.
+    /// Takes a waiting query whose replica is below its limit of concurrent requests, and marks it
+    /// as running.
     fn start_next(&mut self, now: Instant) -> Option<(Vec<u8>, NodeId, Ask)> {
         if self.running.len() >= ASKED_MAX {
             return None;
@@ -153,19 +160,22 @@ enum Outcome {
 /// Sends a request and handles the answer.
 async fn request(handle: &ReplicaHandle, peer_book: &PeerBook, node: NodeId, ask: &Ask) -> Outcome {
     let Some(peer) = peer_book.peer(node) else { return Outcome::Done };
-    let answer =
-        match handle.swarm().request_when_free(peer, ask.encode(), BUSY_PATIENCE, PATIENCE).await {
-            Ok(answer) => Answer::decode(&answer).map_err(|error| error.to_string()),
-            Err(RequestError::Timeout) => {
-                debug!(%node, "no answer in time");
-                return Outcome::TimedOut;
-            }
-            Err(error) => Err(error.to_string()),
-        };
+    let answer = match handle
+        .swarm()
+        .request_when_free(peer, ask.encode(), BUSY_PATIENCE, REQUEST_TIMEOUT)
+        .await
+    {
+        Ok(answer) => Answer::decode(&answer).map_err(|error| error.to_string()),
+        Err(RequestError::Timeout) => {
+            debug!(%node, "no answer in time");
+            return Outcome::TimedOut;
+        }
+        Err(error) => Err(error.to_string()),
+    };
     match answer {
         Ok(Answer::Messages(messages)) => {
-            // A cut has hundreds of small batches. One by one, each would cost a check of its own
-            // and a commit.
+            // Verify the messages in groups. A cut has hundreds of small batches, and each would
+            // otherwise cost its own verification and commit.
             let mut messages = messages.into_iter().map(|message| (node, message)).peekable();
             while messages.peek().is_some() {
                 let group = messages.by_ref().take(ingress::GROUP_MAX).collect();

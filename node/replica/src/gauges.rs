@@ -6,69 +6,71 @@ use smt_types::Epoch;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-/// Written by the core's thread, but for the time and the gas of programs. Times are microseconds
-/// of the process's clock.
+/// Measurements of a replica, most of which the core thread writes. The programs thread writes
+/// `programs_us` and `gas`. Times are in microseconds of the process's clock.
 #[derive(Debug)]
 pub struct Gauges {
     /// When the replica started.
     started: Instant,
-    /// Time from then until it executed its newest cut; `u64::MAX` before the first.
+    /// The time from the replica's start until it executed its newest cut, or `u64::MAX` before the
+    /// first cut.
     executed_us: AtomicU64,
-    /// When the thread last finished a group of inputs. When idle, it does so twice a second.
+    /// When the core thread last finished a group of inputs. An idle thread does so twice a second.
     beat_us: AtomicU64,
     /// Number of epochs that have a certified header but are not decided here.
     behind: AtomicU64,
     /// Time of the newest cut; 0 before the first.
     cut_us: AtomicU64,
-    /// Time that the thread for programs has worked since the start.
+    /// The total time that the programs thread has worked since the start.
     programs_us: AtomicU64,
-    /// Gas that those programs have taken from balances.
+    /// The total gas that programs have charged since the start.
     gas: AtomicU64,
-    /// Memory of old versions of the tries, for a cut that is served to other nodes.
+    /// The memory held by old versions of the tries while a cut's state is served to other nodes,
+    /// in bytes.
     held_bytes: AtomicU64,
-    /// The oldest cut that nodes may have fetched here and are catching up from; 0 if there is
-    /// none.
+    /// The oldest cut whose state this replica has served to nodes that may still be catching up,
+    /// or 0 if there is none. Those nodes need all later cuts.
     needed_from: AtomicU64,
-    /// Until this time, the stream of cuts is delivering what the core would request. The stream's
-    /// task writes it.
+    /// The time until which the core skips its requests for cuts, because the stream task is
+    /// delivering them. The stream task writes this value.
     quiet_until_us: AtomicU64,
     /// Number of payments that have reached each of [`STAGES_FOLLOWED`] since the start.
     stages: [AtomicU64; STAGES_FOLLOWED.len()],
 }
 
-/// A copy of [`Gauges`].
+/// A snapshot of the values in [`Gauges`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Pulse {
     /// Time since the replica started, by the monotonic clock.
     pub uptime_us: u64,
-    /// Time since it executed its newest cut, by that clock; `None` if it has executed none since
-    /// its start.
+    /// The time since the replica executed its newest cut, by the monotonic clock. `None` if it has
+    /// executed none since it started.
     pub since_cut_us: Option<u64>,
-    /// See [`Gauges`].
+    /// When the core thread last finished a group of inputs. See [`Gauges`].
     pub beat_us: u64,
-    /// See [`Gauges`].
+    /// The number of epochs that have a certified header but are not decided here.
     pub behind: u64,
-    /// See [`Gauges`].
+    /// The timestamp of the newest cut, or 0 before the first.
     pub cut_us: u64,
-    /// See [`Gauges`].
+    /// The total time that the programs thread has worked since the start.
     pub programs_us: u64,
-    /// See [`Gauges`].
+    /// The total gas that programs have charged since the start.
     pub gas: u64,
-    /// See [`Gauges`].
+    /// The memory held for serving a cut's state to other nodes, in bytes.
     pub held_bytes: u64,
-    /// See [`Gauges`].
+    /// The oldest cut from which nodes that fetched their state here may still be catching up.
     pub needed_from: Option<Epoch>,
-    /// See [`Gauges`].
+    /// The number of payments that have reached each followed stage since the start.
     pub stages: [u64; STAGES_FOLLOWED.len()],
 }
 
 impl Pulse {
-    /// Time without a cut, at most since the start.
+    /// Returns the time since the newest cut, or since the start if there has been no cut.
     pub fn idle_us(&self) -> u64 {
         self.since_cut_us.unwrap_or(self.uptime_us)
     }
 
-    /// Payments that have reached a stage.
+    /// Returns the number of payments that have reached `stage` since the start.
     pub fn reached(&self, stage: Stage) -> u64 {
         let counts = STAGES_FOLLOWED.iter().zip(self.stages);
         counts.into_iter().find(|(followed, _)| **followed == stage).map_or(0, |(_, count)| count)
@@ -76,7 +78,7 @@ impl Pulse {
 }
 
 impl Gauges {
-    /// For a replica that starts now.
+    /// Creates the gauges of a replica that starts now.
     pub(crate) fn start() -> Gauges {
         Gauges {
             started: Instant::now(),
@@ -97,31 +99,32 @@ impl Gauges {
         u64::try_from(self.started.elapsed().as_micros()).unwrap_or(0)
     }
 
-    /// Called after each cut.
+    /// Records that a cut has just been executed.
     pub(crate) fn executed(&self) {
         self.executed_us.store(self.uptime_us(), Ordering::Relaxed);
     }
 
-    /// Called after each group of inputs.
+    /// Records the core thread's heartbeat and progress after a group of inputs.
     pub(crate) fn beat(&self, now_us: u64, behind: u64, cut_us: u64) {
         self.beat_us.store(now_us, Ordering::Relaxed);
         self.behind.store(behind, Ordering::Relaxed);
         self.cut_us.store(cut_us, Ordering::Relaxed);
     }
 
-    /// Called after each job of the thread for programs.
+    /// Adds the time and gas of one job of the programs thread.
     pub(crate) fn ran_programs(&self, time: Duration, gas: u64) {
         self.gas.fetch_add(gas, Ordering::Relaxed);
         self.programs_us.fetch_add(u64::try_from(time.as_micros()).unwrap_or(0), Ordering::Relaxed);
     }
 
-    /// Called after each group of inputs, with what serving the state takes.
-    pub(crate) fn serves(&self, held_bytes: usize, needed_from: Option<Epoch>) {
+    /// Records the memory and the oldest cut that are being kept for nodes that fetch the state.
+    pub(crate) fn set_serving(&self, held_bytes: usize, needed_from: Option<Epoch>) {
         self.held_bytes.store(u64::try_from(held_bytes).unwrap_or(u64::MAX), Ordering::Relaxed);
         self.needed_from.store(needed_from.map_or(0, |epoch| epoch.0), Ordering::Relaxed);
     }
 
-    /// Called by the stream of cuts whenever it delivers, and with 0 when it stops.
+    /// Tells the core to skip its requests for cuts until `time_us`. The stream task calls this
+    /// after each delivery, and with 0 when it stops.
     pub(crate) fn quiet_until(&self, time_us: u64) {
         self.quiet_until_us.store(time_us, Ordering::Relaxed);
     }
@@ -143,7 +146,8 @@ impl Gauges {
     #[must_use]
     pub fn read(&self) -> Pulse {
         let read = |gauge: &AtomicU64| gauge.load(Ordering::Relaxed);
-        // In this order: a cut in between would seem to lie in the future.
+        // Read `executed_us` before the uptime. Otherwise a cut between the two reads would seem to
+        // lie in the future.
         let (executed_us, uptime_us) = (read(&self.executed_us), self.uptime_us());
         Pulse {
             uptime_us,

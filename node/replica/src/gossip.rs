@@ -1,7 +1,9 @@
-//! Validates gossiped snapshots: decides which are relayed and which this replica uses.
+//! Validates gossiped snapshots, and decides which of them to relay and to use. A snapshot is
+//! either a shard's certified header or a replica's signed summary of a triangle of shards.
 //!
-//! A decision depends only on the message and the clock. If it depended on this replica's state, a
-//! replica that is behind would leave holes in the gossip.
+//! Whether a snapshot is relayed depends only on the message and the clock, and not on this
+//! replica's progress. Otherwise a replica that is behind would fail to relay valid messages that
+//! its peers need.
 
 use crate::handle::ReplicaHandle;
 use crate::hierarchy::{BYTES_MAX, topic};
@@ -14,17 +16,18 @@ use smt_types::{Canonical, Digest, Epoch, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
 use tracing::debug;
 
-/// Number of known headers of a shard to remember, so that each is verified once.
+/// The number of headers remembered per shard, so that each is verified only once.
 const HEADERS_MAX: usize = 64;
 
-/// Rounds of which summaries are passed on, before the one in progress and after it.
+/// A summary is relayed only if its round is close to the current one. The pair gives how many
+/// rounds it may be behind, and how many ahead.
 const ROUNDS: (u64, u64) = (8, 1);
 
-/// Number of signatures of a header from which verifying it blocks a runtime worker long enough to
-/// move its other tasks.
+/// The number of signatures from which a header is verified with `block_in_place`, because it would
+/// otherwise delay the runtime worker's other tasks.
 const MANY_SIGNERS: usize = 4;
 
-/// What has been passed on lately.
+/// The headers and summaries that were relayed recently.
 #[derive(Debug, Default)]
 pub(super) struct Gossip {
     headers: BTreeMap<ShardAddress, BTreeSet<(Epoch, Digest)>>,
@@ -32,7 +35,8 @@ pub(super) struct Gossip {
 }
 
 impl Gossip {
-    /// Verifies a gossiped snapshot and takes it in.
+    /// Verifies a gossiped snapshot, passes it to the hierarchy task if it is valid, and returns
+    /// the verdict on relaying it.
     pub(super) async fn take(
         &mut self,
         handle: &ReplicaHandle,
@@ -47,7 +51,7 @@ impl Gossip {
         let (triangle, sender) = match &message {
             hierarchy::Message::Header(certified) => {
                 let header = &certified.header;
-                // The same header with other signers is known.
+                // Ignore a header that is already known, even if this copy has different signers.
                 let known = self.headers.get(&header.shard);
                 if known.is_some_and(|known| known.contains(&(header.epoch, header.digest()))) {
                     return Verdict::Ignore;
@@ -95,8 +99,9 @@ impl Gossip {
                 if known.len() > HEADERS_MAX {
                     known.pop_first();
                 }
-                // The core stores it. Its signatures are not checked again: the results are
-                // remembered.
+                // Pass the header to the core, which stores it. The core accepts only messages that
+                // the verifier (`gate`) has checked, so verify it again. That is cheap, because the
+                // signature checks are cached.
                 if let Ok(message) = handle.gate.message(sender, Message::Header(certified.clone()))
                     && handle.push(Job::Messages(vec![(sender, message)], None)).await.is_err()
                 {
@@ -111,7 +116,7 @@ impl Gossip {
             }
             _ => {}
         }
-        // If too many wait, it is asked for.
+        // If the inbox is full, drop the snapshot. The hierarchy requests what it lacks.
         drop(handle.hierarchy_inbox.try_send((sender, checked)));
         Verdict::Accept
     }

@@ -1,8 +1,14 @@
-//! Keeps the roster current by requesting hand-overs from each replica that connects or names an
-//! unknown committee.
+//! Keeps the *roster*, this node's record of every shard's committees, up to date. It requests
+//! hand-overs from each replica that connects or that refers to an unknown committee.
 //!
-//! It uses requests instead of messages, because a node whose key has been replaced is only a guest
-//! at its peers and must learn of the hand-over too.
+//! This uses requests instead of one-way messages. A node whose key has been replaced must learn of
+//! the hand-over too. But its peers no longer treat it as a committee member, so they accept only
+//! requests from it.
+//!
+//! In the handshake, a node refuses a peer whose key comes from a hand-over that the node does not
+//! know yet. There are two exceptions: a key that a cut has announced, and a *bootnode*, a peer
+//! that the operator has configured. So a node that was offline while all its peers were replaced
+//! needs a bootnode.
 
 use crate::handle::ReplicaHandle;
 use crate::ingress;
@@ -21,30 +27,33 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tracing::debug;
 
-/// Maximum number of waiting senders. A sender that is dropped will name its committee again.
+/// The most replicas that may wait in the queue to be asked for hand-overs. Dropping one is
+/// harmless, because its next message that refers to the unknown committee queues it again.
 pub(super) const WAITING_MAX: usize = 64;
 
 /// Time limit for an answer.
-const PATIENCE: Duration = Duration::from_secs(5);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Time between two questions to one peer.
+/// The pause between two requests to the same peer.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// How often a peer is asked that does not answer.
+/// The number of retries when a peer does not answer.
 const TRIES: usize = 4;
 
-/// What the task needs.
+/// The task that requests hand-overs from peers.
 pub(super) struct HandOvers {
     pub(super) handle: Arc<ReplicaHandle>,
     pub(super) peer_book: Arc<PeerBook>,
     pub(super) contacts: broadcast::Receiver<Contact>,
-    /// Replicas that have named a committee which is not known here.
+    /// Receives the replicas that have referred to a committee that this node does not know.
     pub(super) ahead: mpsc::Receiver<NodeId>,
 }
 
 impl HandOvers {
-    /// Whether a peer is of a distant shard while an adjacent one is connected, which knows as
-    /// much. Distant peers come and go all the time.
+    /// Returns whether `peer` need not be asked for hand-overs when it connects. That is so if it
+    /// belongs to a distant shard and a replica of an adjacent shard is connected, because that
+    /// replica knows as much. This saves many requests, since distant peers connect and disconnect
+    /// all the time.
     fn is_needless(&self, peer: &PeerId) -> bool {
         let steps = |peer: &PeerId| {
             self.peer_book.node(peer).map(|node| distance(node.shard, self.handle.node().shard))
@@ -84,7 +93,7 @@ impl HandOvers {
     }
 }
 
-/// Asks one peer until it has nothing new.
+/// Requests hand-overs from one peer until it has no new ones, and returns the peer's id.
 async fn pull(handle: Arc<ReplicaHandle>, peer: PeerId, is_replica: bool) -> PeerId {
     let mut tries = 0..TRIES;
     loop {
@@ -108,7 +117,8 @@ async fn pull(handle: Arc<ReplicaHandle>, peer: PeerId, is_replica: bool) -> Pee
         }
     }
     if !is_replica {
-        // It was let in to answer this question. The next handshake can check its key.
+        // The handshake admitted this peer only so that we could request its hand-overs. Disconnect
+        // it, so that the next handshake can verify its key.
         handle.swarm().hang_up(peer);
     } else {
         tokio::time::sleep(PAUSE).await;
@@ -116,13 +126,15 @@ async fn pull(handle: Arc<ReplicaHandle>, peer: PeerId, is_replica: bool) -> Pee
     peer
 }
 
-/// Puts a roster's question to a peer. Nothing in the answer is verified.
+/// Requests the hand-overs that follow those summarized in `known` from a peer. The answer is not
+/// verified.
 pub async fn ask(swarm: &SwarmHandle, peer: PeerId, known: message::Ask) -> Option<Vec<HandOver>> {
     let body = Ask::Follow(known).encode();
-    let answer = match swarm.request(peer, body.clone(), PATIENCE).await {
+    let answer = match swarm.request(peer, body.clone(), REQUEST_TIMEOUT).await {
         Ok(answer) => answer,
-        // The peer may know that our key has been replaced.
-        Err(_) => swarm.request_as_other(peer, body, PATIENCE).await.ok()?,
+        // The peer may know that our key has been replaced, so retry over the protocol for
+        // non-members.
+        Err(_) => swarm.request_as_other(peer, body, REQUEST_TIMEOUT).await.ok()?,
     };
     let Answer::Messages(messages) = Answer::decode(&answer).ok()? else { return None };
     let hand_over =

@@ -35,38 +35,42 @@ use tokio::time::Instant;
 pub struct Status {
     /// Newest decided epoch.
     pub epoch: u64,
-    /// Whether it votes.
+    /// Whether the replica votes.
     pub voting: bool,
-    /// How its clock compares with its peers'. It signs nothing while that is not confirmed.
+    /// How the replica's clock compares with its peers'. The replica signs nothing until that
+    /// comparison has confirmed its clock.
     pub clock: ClockStatus,
-    /// Its committee's round trip.
+    /// The round-trip time within the replica's committee.
     pub round_trip: RoundTrip,
-    /// When each seat of its committee has last signed, in microseconds since 1970. A follower sees
-    /// no signatures of single seats.
+    /// When each seat of the committee last signed, in microseconds since 1970. A follower does not
+    /// see the signatures of individual seats.
     pub signed_us: Arc<BTreeMap<ReplicaIndex, u64>>,
     /// The seat that puts operations in order.
     pub sequencer: u8,
-    /// Why it has stopped voting for good.
+    /// Why the replica has permanently stopped voting, if it has.
     pub not_voting: Option<String>,
     /// Why the shard's cuts have stopped.
     pub forked: Option<String>,
     /// Why the thread has ended.
     pub stopped: Option<String>,
-    /// The free disk space below which it pauses, in bytes.
+    /// The free disk space below which the replica pauses, in bytes.
     pub disk_reserve_bytes: u64,
-    /// Why it is paused: too little disk space.
+    /// A description of the disk space shortage, while the replica is paused because of it.
     pub paused: Option<String>,
-    /// A violation of a network invariant: a forked shard.
+    /// A description of a violated network invariant, namely that another shard has forked.
     pub broken: Option<String>,
-    /// Money that does not add up in the last global cut that is complete.
+    /// A description of the mismatch, if the money in the last complete global cut does not add up
+    /// to the genesis supply.
     pub false_sum: Option<String>,
-    /// Progress of fetching the state.
+    /// A description of the progress while the state is being fetched.
     pub syncing: Option<String>,
-    /// The percentage of the state that has arrived, while `syncing` is about a fetch.
+    /// The percentage of the state that has arrived. It is meaningful only while `syncing` reports
+    /// a fetch.
     pub fetched_percent: Option<u8>,
-    /// It has got a seat, lost its seat, or its next keys have got it: it has to be started anew.
+    /// Whether the replica has to be restarted, because it has gained or lost its seat, or because
+    /// its next keys have been seated.
     pub has_new_role: bool,
-    /// What has become of keys of this node that have no seat.
+    /// The status of this node's keys that have no seat, as text for the operator.
     pub seat: Option<String>,
 }
 
@@ -74,7 +78,7 @@ pub struct Status {
 pub struct ReplicaHandle {
     pub(crate) node: NodeId,
     pub(crate) jobs: SyncSender<Job>,
-    /// One permit for each message that may wait among the jobs.
+    /// Limits the peers' messages in the job queue, with one permit per message.
     pub(crate) messages: Arc<Semaphore>,
     pub(crate) swarm: SwarmHandle,
     pub(crate) store: Arc<Store>,
@@ -89,77 +93,77 @@ pub struct ReplicaHandle {
     pub objects: watch::Receiver<LiveObjects>,
     pub(crate) contacts: broadcast::Sender<Contact>,
     pub(crate) hierarchy_inbox: mpsc::Sender<Received>,
-    /// Takes replicas that name a committee which is not known here.
+    /// Reports replicas that refer to an unknown committee to the task that requests hand-overs.
     pub(crate) ahead: mpsc::Sender<NodeId>,
-    /// Its sender is dropped when the core's thread ends.
+    /// A channel that closes when the core thread ends.
     pub ended: watch::Receiver<()>,
     pub(crate) folded: Folded,
-    /// Its connections to distant shards.
+    /// The temporary connections to distant shards.
     pub visits: Arc<Visits>,
-    /// Whether it indexes the payments of each account.
+    /// Whether the replica indexes the payments of each account.
     pub has_histories: bool,
-    /// The epochs that it has, in its store and in its archive.
+    /// The epochs that the replica has in its store and in its archive.
     pub past: Past,
-    /// Whether its operator has named an archive, which then has to be up to date.
+    /// Whether the operator has configured an archive, which then has to be kept up to date.
     pub(crate) seals_promptly: bool,
 }
 
 impl ReplicaHandle {
-    /// The replica; a follower if its key had no seat at its start.
+    /// Returns the replica's id. It is a follower's id if the key had no seat at startup.
     #[must_use]
     pub fn node(&self) -> NodeId {
         self.node
     }
 
-    /// Its status.
+    /// Returns a copy of the replica's status.
     #[must_use]
     pub fn status(&self) -> Status {
         self.status.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// How its clock compares with its peers'.
+    /// Returns how the replica's clock compares with its peers'.
     pub fn clock(&self) -> ClockStatus {
         self.status.lock().unwrap_or_else(PoisonError::into_inner).clock
     }
 
-    /// How long to wait for other replicas, at the distance of its committee.
+    /// Returns how long to wait for other replicas, scaled to the committee's round-trip time.
     pub fn timeout(&self, wait: Wait) -> Duration {
         Duration::from_micros(
             self.status.lock().unwrap_or_else(PoisonError::into_inner).round_trip.wait_us(wait),
         )
     }
 
-    /// Whether the core's thread still runs. Long work on other threads asks this, so that it does
-    /// not delay a stop.
+    /// Returns whether the core thread is still running. Long work on other threads polls this, so
+    /// that it does not delay a shutdown.
     pub fn is_running(&self) -> bool {
         self.ended.has_changed().is_ok()
     }
 
-    /// Its gauges. They can be read even if the thread is stuck.
+    /// Reads the replica's gauges. This works even if the core thread is stuck.
     #[must_use]
     pub fn pulse(&self) -> Pulse {
         self.gauges.read()
     }
 
-    /// Its store, for reading committed records.
+    /// Returns the replica's store, for reading committed records.
     #[must_use]
     pub fn store(&self) -> &Arc<Store> {
         &self.store
     }
 
-    /// What the hierarchy has folded.
+    /// Returns the recent summaries of triangles, including the global cuts.
     #[must_use]
     pub fn folded(&self) -> &Folded {
         &self.folded
     }
 
-    /// Peers that connect or are refused from now on. A slow reader may miss some.
+    /// Subscribes to future connection events. A slow reader may miss some.
     #[must_use]
     pub fn contacts(&self) -> broadcast::Receiver<Contact> {
         self.contacts.subscribe()
     }
 
-    /// Its network.
+    /// Returns the handle of the replica's peer-to-peer network.
     #[must_use]
     pub fn swarm(&self) -> &SwarmHandle {
         &self.swarm
@@ -196,7 +200,7 @@ impl ReplicaHandle {
         answer.await.ok()
     }
 
-    /// Shared objects as this replica has them now, to be read on any thread.
+    /// Returns this replica's current shared objects, which can be read on any thread.
     ///
     /// # Errors
     /// [`Unavailable::Stopped`].
@@ -207,8 +211,8 @@ impl ReplicaHandle {
         }
     }
 
-    /// Waits until this replica has run everything that was answered to anybody before now. `None`
-    /// if it stops or pauses.
+    /// Waits until this replica has run every operation that any replica had answered before this
+    /// call. Returns `None` if the replica stops or pauses.
     pub async fn confirm(&self) -> Option<Outcome> {
         let (reply, answer) = oneshot::channel();
         self.push(Job::Confirm(reply)).await.ok()?;
@@ -232,12 +236,14 @@ impl ReplicaHandle {
         answer.await.map_err(|_| Unavailable::Stopped)
     }
 
-    /// What becomes of a message of `from` that the gate has refused. Honest replicas may know
-    /// another committee than this one does.
+    /// Decides whether a message from `from` that failed verification counts against its sender. It
+    /// does not if it refers to an unknown or replaced committee, because an honest replica may be
+    /// ahead of this one or behind it. Such a message is only dropped. An unknown committee also
+    /// triggers a request for hand-overs.
     pub fn refused(&self, from: NodeId, refused: &Refused) -> Taken {
         match refused {
             Refused::Unknown(_) => {
-                // If the queue is full, the next such message will do.
+                // If the queue is full, the sender's next message triggers the request instead.
                 self.ahead.try_send(from).ok();
                 Taken::Dropped
             }
@@ -246,8 +252,8 @@ impl ReplicaHandle {
         }
     }
 
-    /// Runs `task`, but not beyond the end of the core's thread. A task that waits for a payment
-    /// would keep the store open until its time is up.
+    /// Spawns `task`, and cancels it when the core thread ends. Otherwise a task that waits for a
+    /// payment would keep the store open until its deadline.
     pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let mut ended = self.ended.clone();
         tokio::spawn(async move {
@@ -259,7 +265,7 @@ impl ReplicaHandle {
         });
     }
 
-    /// Changes its status.
+    /// Changes the replica's status under its lock.
     pub(crate) fn with_status(&self, change: impl FnOnce(&mut Status)) {
         change(&mut self.status.lock().unwrap_or_else(PoisonError::into_inner));
     }
@@ -292,8 +298,8 @@ impl ReplicaHandle {
 
     /// Stops the core's thread after its last commit.
     pub fn stop(&self) {
-        // If the queue is full, a helper thread waits for space. A thread that has ended needs
-        // nothing.
+        // If the queue is full, let a helper thread wait for room. If the core thread has already
+        // ended, there is nothing to do.
         if let Err(TrySendError::Full(job)) = self.jobs.try_send(Job::Stop) {
             let jobs = self.jobs.clone();
             std::thread::spawn(move || drop(jobs.send(job)));

@@ -1,7 +1,8 @@
-//! A replica's part in the hierarchy that folds all shards' snapshots into one cut per round.
+//! A replica's part in the hierarchy that combines (*folds*) the snapshots of all shards into one
+//! global cut per round. Three shards form a *triangle*, and three triangles form a larger one.
 //!
-//! [`smt_hierarchy`] has the rules; this module adds gossip, messages and time. Payments and
-//! credits do not depend on it.
+//! [`smt_hierarchy`] has the rules, and this module connects them to gossip, messages and the
+//! clock. Payments and credits do not depend on it.
 
 use crate::folded::Received;
 use crate::handle::ReplicaHandle;
@@ -21,12 +22,12 @@ use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::mpsc;
 use tracing::{debug, error};
 
-/// First byte of a message of the hierarchy. Messages of the core begin with their kind, a small
-/// number.
+/// The first byte of a hierarchy message. It cannot be confused with a message for the core, which
+/// begins with its kind, a small number.
 const MARK: u8 = 0xff;
 
-/// Longest gossiped message. A header that has changed more than some 500 channels is longer, and
-/// its triad has to ask for it.
+/// The largest gossiped message, in bytes. A header that changes more than about 500 channels is
+/// larger, so the other shards of its triangle have to request it.
 pub(super) const BYTES_MAX: usize = 63 << 10;
 
 /// Maximum number of waiting messages. Lost ones are requested again.
@@ -38,12 +39,12 @@ pub fn topic(triangle: &ShardAddress) -> String {
     format!("triangle/{triangle}")
 }
 
-/// The content of a message of the hierarchy; `None` for other messages.
+/// Strips the mark from a hierarchy message. Returns `None` for any other message.
 pub(super) fn unmarked(body: &[u8]) -> Option<&[u8]> {
     body.strip_prefix(&[MARK])
 }
 
-/// Verifies a message and queues it, or drops it if too many wait.
+/// Verifies a hierarchy message and queues it, or drops it if the queue is full.
 pub(super) fn take(handle: &ReplicaHandle, from: NodeId, bytes: &[u8]) -> Taken {
     let message = Message::from_bytes(bytes, MAX_MESSAGE_BYTES).ok();
     match message.map(|message| smt_hierarchy::verify(&handle.gate, message)) {
@@ -60,8 +61,9 @@ pub(super) fn take(handle: &ReplicaHandle, from: NodeId, bytes: &[u8]) -> Taken 
     }
 }
 
-/// Takes a header that has come with credits or because of them. It may be the last one of a shard
-/// that nobody gossips.
+/// Passes a header that arrived as a protocol message to the hierarchy, if it belongs to another
+/// shard of our triangle. Such headers come with credits, or are requested to verify credits. This
+/// may be the only way to learn that shard's last header, which nobody gossips.
 pub(super) fn overhear(handle: &ReplicaHandle, from: NodeId, certified: &CertifiedHeader) {
     let shard = certified.header.shard;
     if shard != handle.node.shard
@@ -82,8 +84,8 @@ pub(super) struct Folding {
     pub(super) inbox: mpsc::Receiver<Received>,
 }
 
-/// The newest header of each shard of the own triad in the store: one of them may never publish
-/// another.
+/// Returns the newest stored header of each shard in this replica's triangle. The hierarchy is
+/// given these at startup, because a shard that has stopped would never publish another header.
 fn stored(handle: &ReplicaHandle) -> Vec<CertifiedHeader> {
     let (here, reader) = (handle.node.shard, Committed(&handle.store));
     let triad = here.siblings().into_iter().flatten();
@@ -110,7 +112,8 @@ impl Folding {
                 Some((from, message)) = self.inbox.recv() => Some(Input::Message(from, message)),
                 header = headers.recv() => match header {
                     Ok(header) => self.certified(&header),
-                    // Others of the triad have it.
+                    // Missing a header here is harmless, because other replicas of the triangle
+                    // have it.
                     Err(RecvError::Lagged(_)) => None,
                     Err(RecvError::Closed) => return,
                 },
@@ -123,9 +126,10 @@ impl Folding {
         }
     }
 
-    /// A certified header that this replica has already.
+    /// Turns a certified header that this replica already has into an input for the hierarchy.
     fn certified(&self, header: &CertifiedHeader) -> Option<Input> {
-        // If its signatures have just been verified, the results are remembered.
+        // This is cheap for a header that has just been verified, because signature checks are
+        // cached.
         let checked =
             smt_hierarchy::verify(&self.handle.gate, Message::Header(Box::new(header.clone())))
                 .ok()?;

@@ -1,5 +1,7 @@
-//! Reads account histories. A row of the store refers to a payment in its batch or parcel, and an
-//! archived cut has the payments themselves.
+//! Reads account histories from the store and from the archive.
+//!
+//! The two need different code. In the store, a history row only points to the batch or the parcel
+//! of credits that contains the payment. In the archive, each cut contains the payments themselves.
 
 use smt_archive::body::Decided;
 use smt_consensus::Reader;
@@ -21,35 +23,35 @@ pub struct HistoryEntry {
     pub amount: Amount,
     /// The payer's seq.
     pub seq: Seq,
-    /// Epoch of the account's shard.
+    /// The epoch of the account's shard in which the entry was applied.
     pub epoch: Epoch,
     /// The memo.
     pub memo: Vec<u8>,
     /// Whether it is the reply to a payment to an object.
     pub returned: bool,
-    /// The word and the text of the refusal, if that reply is one.
+    /// The kind and the text of the refusal, if the entry is a reply that refuses the payment.
     pub refusal: Option<(String, String)>,
     /// Whether it is the sum of a cut's fees. The counterparty is then the account itself.
     pub collected: bool,
 }
 
-/// Longest stored row, bytes.
+/// The largest stored row, in bytes.
 const MAX_ROW_BYTES: usize = 1 + MAX_CREDIT_BYTES;
 
-/// Reads entries. Each batch is read only once.
+/// Resolves history rows into entries, and caches batches so that each is read only once.
 pub struct HistoryReader<'a> {
     reader: &'a dyn Reader,
     batches: BTreeMap<Digest, Option<Batch>>,
 }
 
 impl<'a> HistoryReader<'a> {
-    /// A reader of these records.
+    /// Creates a history reader over the store behind `reader`.
     #[must_use]
     pub fn new(reader: &'a dyn Reader) -> HistoryReader<'a> {
         HistoryReader { reader, batches: BTreeMap::new() }
     }
 
-    /// The entry of a row; `None` if the row or its payment is damaged.
+    /// Resolves a history row into an entry. Returns `None` if the row or its payment is damaged.
     pub fn entry(&mut self, key: &[u8], value: &[u8]) -> Option<HistoryEntry> {
         let (epoch, out, _) = stored::read_history_key(key)?;
         match HistoryRow::from_bytes(value, MAX_ROW_BYTES).ok()? {
@@ -72,8 +74,9 @@ impl<'a> HistoryReader<'a> {
     }
 }
 
-/// The entries of an account in an archived cut, ascending by key. Keys and entries are the same as
-/// a store has for that cut, so a client's cursor stays valid when the cut moves to the archive.
+/// Returns the entries of an account in an archived cut, in ascending key order. The keys and
+/// entries match those that the store has for that cut, so a client's cursor stays valid when the
+/// cut moves to the archive.
 pub fn archived(
     Decided { cut, body, .. }: &Decided,
     account: &Address,

@@ -10,23 +10,25 @@ use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::thread::JoinHandle;
 
-/// Maximum number of waiting write sets. Beyond it the core waits.
+/// The most write sets that may be queued. The core blocks while the queue is full.
 const WAITING_MAX: usize = 64;
 
 enum Order {
     Write(WriteSet),
-    /// Answered when everything before it is written.
+    /// A barrier that is acknowledged once all earlier sets are written.
     Mark(SyncSender<()>),
     Stop,
 }
 
-/// The core's end of the thread. Dropping it waits until everything is written.
+/// The core's handle to the index thread. Dropping it waits until everything is written.
 pub(crate) struct Indexer {
     orders: SyncSender<Order>,
     thread: Option<JoinHandle<Result<(), StoreError>>>,
 }
 
 impl Indexer {
+    /// Starts the index thread.
+    ///
     /// # Errors
     /// The thread cannot be started.
     pub(crate) fn start(node: NodeId, store: Arc<Store>) -> std::io::Result<Indexer> {
@@ -48,7 +50,7 @@ impl Indexer {
     /// Queues writes as one atomic set.
     ///
     /// # Errors
-    /// That of an earlier set. The store accepts no further commits then.
+    /// The error with which an earlier set failed. The store accepts no further commits after that.
     pub(crate) fn write(&mut self, writes: WriteSet) -> Result<(), StoreError> {
         if writes.is_empty() || self.orders.send(Order::Write(writes)).is_ok() {
             Ok(())
@@ -78,8 +80,8 @@ impl Indexer {
 
 impl Drop for Indexer {
     fn drop(&mut self) {
-        // The thread holds the store open. If it has failed, the core's own commits have reported
-        // that.
+        // Wait for the thread, because it holds the store open. Its error can be ignored, because
+        // the core's own commits have already reported it.
         self.orders.send(Order::Stop).ok();
         drop(self.thread.take().map(JoinHandle::join));
     }

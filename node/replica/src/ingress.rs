@@ -1,8 +1,10 @@
-//! Turns swarm events into verified inputs. Signatures are verified here, not on the core's thread.
+//! Turns swarm events into verified inputs for the core. Signatures are verified here, not on the
+//! core thread.
 //!
-//! Messages that have arrived together are verified together. So the busier a replica is, the
-//! fuller its batches of signatures are, whatever the size of its peers' batches. Large ones are
-//! split over all cores ([`signature_cache`](crate::signature_cache)).
+//! Messages that arrive together have their signatures verified together, which is cheaper per
+//! signature. So the busier a replica is, the more signatures it verifies at once, even if each
+//! message carries only a few payments. Large sets of signatures are split over all CPU cores
+//! ([`signature_cache`](crate::signature_cache)).
 
 use crate::gossip::Gossip;
 use crate::handle::ReplicaHandle;
@@ -18,31 +20,33 @@ use smt_types::message::{MAX_MESSAGE_BYTES, Message, NodeId};
 use std::sync::Arc;
 use tracing::{debug, warn};
 
-/// Number of clients' signatures from which another thread verifies them, so that the runtime's
-/// worker goes on with the sockets.
+/// The number of client signatures from which verification moves to a blocking thread, so that the
+/// runtime's worker can keep serving sockets.
 const MANY: usize = 96;
 
-/// Checking a message without clients' signatures takes about as long as so many of those.
+/// The minimum cost assumed for verifying any message, measured in client signatures.
 const PER_MESSAGE: usize = 8;
 
-/// Most messages in one group. A peer is blamed for false ones only after the whole group.
+/// The most messages that are verified as one group. It is kept small, because a peer that sends
+/// invalid messages can be banned only after the whole group is verified.
 pub(crate) const GROUP_MAX: usize = 32;
 
-/// Bytes of messages after which no more are taken into one group: some 1,500 payments.
+/// The size at which a group takes no more messages, in bytes. It corresponds to about 1,500
+/// payments.
 const GROUP_BYTES: usize = 256 << 10;
 
-/// A request of another node.
+/// A request from another node.
 pub struct Forwarded {
     /// The sender.
     pub from: PeerId,
-    /// What is asked.
+    /// The request's bytes.
     pub body: Bytes,
     /// The slot for the answer.
     pub reply: ReplySlot,
-    /// Whether the sender is no replica.
+    /// Whether the sender is a guest, meaning a node that is not a committee member.
     pub is_guest: bool,
-    /// A guest's address. Anybody can make up any number of identities, so limits for guests count
-    /// by address.
+    /// A guest's IP address. Anybody can create any number of identities, so guests are limited by
+    /// address.
     pub origin: Option<std::net::IpAddr>,
 }
 
@@ -66,7 +70,7 @@ pub(crate) async fn run(
             None => return,
             Some(SwarmEvent::Message { from, body }) => {
                 let mut bytes = body.len();
-                let mut group = Vec::from_iter(open(&handle, &peer_book, from, &body));
+                let mut group = Vec::from_iter(decode_and_route(&handle, &peer_book, from, &body));
                 for _ in 1..GROUP_MAX {
                     next = events.try_recv();
                     let fits = |event: &mut SwarmEvent| {
@@ -76,7 +80,7 @@ pub(crate) async fn run(
                         break;
                     };
                     bytes = bytes.saturating_add(body.len());
-                    group.extend(open(&handle, &peer_book, from, &body));
+                    group.extend(decode_and_route(&handle, &peer_book, from, &body));
                 }
                 let (peers, messages): (Vec<_>, Vec<_>) = group.into_iter().unzip();
                 let senders: Vec<NodeId> = messages.iter().map(|(sender, _)| *sender).collect();
@@ -101,7 +105,8 @@ pub(crate) async fn run(
             {
                 answer(Forwarded { from, body, reply, is_guest: false, origin: None })
             }
-            // The handshake also lets in peers that are only to be asked for hand-overs.
+            // Serve only admitted guests and known replicas. The handshake also lets in other
+            // peers, but only so that we can request hand-overs from them.
             Some(SwarmEvent::OtherRequest { from, origin, body, reply })
                 if guests.has(&from) || peer_book.node(&from).is_some() =>
             {
@@ -120,14 +125,15 @@ pub(crate) async fn run(
                 }
                 drop(handle.contacts.send(Contact::Met(peer)));
             }
-            // Connections come and go. The swarm knows who is connected.
+            // Other connection events need no handling, because the swarm tracks who is connected.
             _ => {}
         }
     }
 }
 
-/// Decodes a message for the core. One for the hierarchy goes there at once.
-fn open(
+/// Decodes a peer's message and returns it if it is for the core. A message for the hierarchy is
+/// verified and queued right here. The sender of an invalid message is blamed.
+fn decode_and_route(
     handle: &ReplicaHandle,
     peer_book: &PeerBook,
     peer: PeerId,
@@ -153,8 +159,8 @@ fn open(
     None
 }
 
-/// Counts a message that no honest replica sends. After too many, disconnects the sender and
-/// refuses it for a while.
+/// Records that `sender` sent a message that no honest replica would send. After too many, the
+/// sender is disconnected and banned for a while.
 pub(crate) fn blame(handle: &ReplicaHandle, peer_book: &PeerBook, sender: NodeId, peer: PeerId) {
     if peer_book.blame(sender) {
         warn!(node = %sender, %peer, "sent invalid messages: disconnected and refused for a minute");
@@ -170,8 +176,8 @@ pub(crate) async fn take(handle: &ReplicaHandle, from: NodeId, message: Message)
         .unwrap_or(Taken::Stopped)
 }
 
-/// Verifies messages and passes the valid ones to the core as one job. Returns what became of each;
-/// `None` if the core has ended.
+/// Verifies messages and passes the valid ones to the core as one job. Returns the outcome for each
+/// message, or `None` if the core has ended.
 pub(crate) async fn take_all(
     handle: &ReplicaHandle,
     messages: Vec<(NodeId, Message)>,
@@ -215,7 +221,7 @@ pub(crate) async fn check_all(
                     let gateway = bad.batch.header.gateway;
                     handle.hand_on(Job::Evidence(evidence, gateway)).await.ok()?;
                 }
-                // No honest replica keeps or forwards such a batch.
+                // Blame the sender too, because no honest replica keeps or forwards such a batch.
                 Taken::Refused
             }
             Err(refused) => {
@@ -237,7 +243,7 @@ fn signatures(message: &Message) -> usize {
     }
 }
 
-/// Verifies messages, in order. `None` if the runtime ends.
+/// Verifies messages and returns the results in order, or `None` if the runtime is shutting down.
 async fn verify(
     handle: &ReplicaHandle,
     messages: Vec<(NodeId, Message)>,
@@ -249,8 +255,11 @@ async fn verify(
         let ours =
             messages.iter().filter(|(from, _)| from.shard == here).map(|(_, message)| message);
         let large = ours.clone().filter(|message| signatures(message) > 0).count();
-        // In a triad a final batch comes with its proof of four signatures. For fewer, it does not
-        // pay to hash a batch twice.
+        // `check_ahead` verifies all signatures of the group at once and caches the results for the
+        // per-message checks below. The price is that each message is hashed twice. That pays off
+        // if several messages have client signatures. It also pays off for one such message
+        // together with a certificate, which is how a final batch arrives in a triad (four
+        // signatures).
         if large > 1
             || (large == 1
                 && ours.clone().any(|message| matches!(message, Message::Certificate(_))))

@@ -19,18 +19,20 @@ pub type Question = Box<dyn FnOnce(&Replica<ShardLedger>, &Disk) + Send>;
 
 /// A job for the core's thread.
 pub enum Job {
-    /// Verified messages of replicas. They share a commit. Several hold a permit each, so that
-    /// waiting messages are bounded as jobs are.
+    /// Verified messages from replicas, which are handled in one group commit. One job may carry
+    /// many messages, so the length of the job queue does not bound them. The optional permit
+    /// counts them against a separate limit.
     Messages(Vec<(NodeId, VerifiedMessage)>, Option<OwnedSemaphorePermit>),
-    /// Clients' payments, in calls.
+    /// Clients' verified payments, grouped by the call that submitted them.
     Submit(Vec<Checked>),
     /// Clients' operations on shared objects.
     Operate(Vec<Call>),
-    /// A client that wants to read what was answered before now.
+    /// A client's request to wait until this replica has run every operation that was answered
+    /// before now.
     Confirm(oneshot::Sender<Outcome>),
     /// A position of the log that a client waits for.
     Await(u64),
-    /// What programs have made of final entries.
+    /// The results of running final log entries on the programs thread.
     Ran(Results),
     /// Evidence of misbehaviour found while verifying messages.
     Evidence(Box<Evidence>, ReplicaIndex),
@@ -38,15 +40,16 @@ pub enum Job {
     Ask(Question),
     /// A replica has connected.
     Met(NodeId),
-    /// A request for the state.
+    /// A peer's state sync request, with the channel for the answer.
     Sync(sync::Ask, oneshot::Sender<sync::Answer>),
     /// Whether a fetched state is about to replace the present one.
     Expect(bool),
     /// The fetched state.
     Adopt(Box<Adoption>),
-    /// The changes of seats, rules and budgets that this replica's reports name from now on.
+    /// The changes of seats, rules and budgets that the operator has approved. The replica lists
+    /// them in its reports for cuts from now on.
     Approve(Vec<smt_types::Reconfiguration>),
-    /// Another running node uses this replica's key.
+    /// Stop voting for the given reason, because another running node uses this replica's key.
     StepBack(String),
     /// Commit and end, because another thread of the replica has failed for this reason.
     Fail(String),
@@ -55,7 +58,7 @@ pub enum Job {
 }
 
 impl Job {
-    /// Its weight in a group commit.
+    /// Returns the number of inputs that the job counts as in a group commit.
     pub(crate) fn inputs(&self) -> usize {
         if let Job::Messages(messages, _) = self { messages.len() } else { 1 }
     }
@@ -63,22 +66,24 @@ impl Job {
 
 /// A verified state of a later cut, fetched from others.
 pub struct Adoption {
-    /// Its state. The store has its [`bulk`](ShardLedger::bulk) already.
+    /// The fetched ledger. Its [`bulk`](ShardLedger::bulk) is already in the store.
     pub ledger: ShardLedger,
-    /// The other rows.
+    /// The remaining rows, which the core writes when it switches to this state.
     pub writes: Vec<Write>,
-    /// Gets `true` when the state is in use, or `false` if this replica was already as far.
+    /// Receives `true` once the state is in use, or `false` if the replica had already reached that
+    /// cut or is paused.
     pub done: oneshot::Sender<bool>,
 }
 
-/// What happened to a message.
+/// The outcome of verifying a message and passing it to the core.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Taken {
-    /// The core has received it.
+    /// The message is valid and was passed on.
     Handed,
-    /// It names a committee that has closed, or one that is not known here yet.
+    /// The message refers to a committee that has been replaced, or to one that is not known here
+    /// yet.
     Dropped,
-    /// It is invalid regardless of any state: no honest replica sends it.
+    /// The message is invalid regardless of any state, so no honest replica sends it.
     Refused,
     /// The core has ended.
     Stopped,
@@ -87,10 +92,10 @@ pub enum Taken {
 /// Why the replica's thread does not answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Unavailable {
-    /// It has ended.
+    /// The core thread has ended.
     #[error("the replica has stopped")]
     Stopped,
-    /// Its queue is full.
+    /// The core thread's queue is full.
     #[error("the replica's queue is full")]
     Busy,
 }

@@ -6,10 +6,12 @@ use smt_types::SignedOperation;
 use std::collections::HashMap;
 use tokio::sync::oneshot;
 
-/// The core's answer. If the sender is dropped, the replica has stopped, or it is paused.
+/// The core's answer to an operation. If the channel closes without one, the replica has stopped or
+/// is paused.
 pub(crate) type Answer = Result<Done, Unordered>;
 
-/// An operation whose signature is invalid has no answer of the core.
+/// The result of a client's operation. An operation with an invalid signature never reaches the
+/// core.
 #[derive(Debug)]
 pub enum Outcome {
     /// The core's answer.
@@ -21,7 +23,7 @@ pub enum Outcome {
 /// A verified operation with the client that waits for it.
 pub type Call = (Verified<SignedOperation>, oneshot::Sender<Outcome>);
 
-/// The same before it is verified.
+/// An unverified operation with the client that waits for it.
 pub(crate) type Unchecked = (SignedOperation, oneshot::Sender<Outcome>);
 
 /// Verifies all operations in one batch. Answers those with an invalid signature at once, and
@@ -47,14 +49,14 @@ pub(crate) struct Waiting {
 }
 
 impl Waiting {
-    /// Adds a client. Returns its token.
+    /// Registers a waiting client, and returns the token under which the core will answer.
     pub(crate) fn open(&mut self, reply: oneshot::Sender<Outcome>) -> u64 {
         self.next = self.next.wrapping_add(1);
         self.open.insert(self.next, reply);
         self.next
     }
 
-    /// Passes the core's answer on.
+    /// Sends the core's answer to the client that holds `token`.
     pub(crate) fn answer(&mut self, token: u64, answer: Answer) {
         if let Some(reply) = self.open.remove(&token) {
             // The client may be gone.

@@ -1,8 +1,13 @@
-//! The shard's past as this node has it: recent epochs in its store, and older ones in its archive.
+//! The shard's history as this node has it, with recent epochs in the store and older ones in the
+//! archive.
 //!
-//! Rows of [`Column::Archived`] lead from an id or an address to the archived epochs in which it
+//! An archive file is a *segment*. It consists of a *head* with the certified headers of its
+//! epochs, and one compressed *frame* for each epoch's body. A segment lies within one *window* of
+//! 256 epochs.
+//!
+//! The rows of [`Column::Archived`] map an id or an address to the archived epochs in which it
 //! occurs, so a query opens only those segments. The rows are derived from the files, and
-//! `archiver` writes them again for any file that has none.
+//! `archiver` rebuilds them for any file that has none.
 
 use smt_archive::body::{Decided, Expected};
 use smt_archive::frame::Frame;
@@ -19,26 +24,28 @@ use smt_types::{Address, Canonical as _, Digest, Epoch};
 use std::sync::{Arc, Mutex};
 use tracing::error;
 
-/// The bytes of a segment in one answer to a peer. Only the last answer is shorter.
+/// The number of segment bytes in one answer to a peer. Only the last answer is shorter.
 pub(crate) const PART_BYTES: usize = 1 << 20;
 
-/// The most epochs that are read for one id. Only a faulty shard gives one id to several credits.
+/// The most archived epochs that are read when searching for one id. An id normally occurs in one
+/// epoch, because only a faulty shard gives the same id to several credits.
 const EPOCHS_OF_ID_MAX: usize = 8;
 
-/// The first bytes of an id, or of the hash of an address. Other things with the same tag only cost
-/// a needless read.
+/// The short form under which the archive's index lists an id or an address. It is the first bytes
+/// of the id, or of the address's hash. A collision only costs a needless read.
 pub(crate) type Tag = [u8; 8];
 
 fn tag_of_id(Digest([a, b, c, d, e, f, g, h, ..]): &Digest) -> Tag {
     [*a, *b, *c, *d, *e, *f, *g, *h]
 }
 
-/// A payer can choose any bytes as its payee, so an address is hashed first.
+/// Returns the tag of an address. The address is hashed, because a payer can choose any bytes as
+/// the payee and could otherwise force collisions.
 fn tag_of_address(address: &Address) -> Tag {
     tag_of_id(&Digest(*blake3::hash(&address.0).as_bytes()))
 }
 
-/// The tags of everything that a query can find in a cut.
+/// Returns the tags of all ids and addresses in a cut by which a query should be able to find it.
 pub(crate) fn tags(decided: &Decided, trust: &Trust) -> Vec<Tag> {
     let postings = balances::postings(decided, trust.fee);
     let of_money = postings
@@ -48,17 +55,18 @@ pub(crate) fn tags(decided: &Decided, trust: &Trust) -> Vec<Tag> {
     of_money.chain(credits).chain(decided.body.outcomes().map(|ran| tag_of_id(&ran.id.0))).collect()
 }
 
-/// The key in [`Column::Archived`] that says that `tag` occurs in `epoch`.
+/// Returns the key in [`Column::Archived`] that records that `tag` occurs in `epoch`.
 pub(crate) fn index_key(tag: Tag, epoch: u64) -> Vec<u8> {
     [tag, epoch.to_be_bytes()].concat()
 }
 
-/// What is known about the rows of [`Column::Archived`]. It is stored under the empty key.
+/// Records which epochs have rows in [`Column::Archived`]. It is stored in that column under the
+/// empty key.
 #[derive(Clone, Debug, Default, borsh::BorshSerialize, borsh::BorshDeserialize)]
 pub(crate) struct Indexed {
     /// The runs of epochs that have all their rows.
     pub(crate) runs: Vec<Span>,
-    /// No row is of an earlier epoch.
+    /// A lower bound on the epochs that have any rows.
     pub(crate) oldest: u64,
 }
 
@@ -73,7 +81,8 @@ impl Indexed {
     }
 }
 
-/// The last epoch that the node of this store has put into an archive, if it has ever had one.
+/// Returns the last archived epoch that this store has indexed, or `None` if the node has never had
+/// an archive.
 pub fn last_archived(reader: &dyn Reader) -> Option<Epoch> {
     Indexed::read(reader).runs.last().map(|run| Epoch(run.last))
 }
@@ -86,14 +95,16 @@ pub type Rest = (Span, u64);
 pub struct Past {
     store: Arc<Store>,
     trust: Arc<Trust>,
-    /// The node's archive, unless it has a retention and its operator has named none.
+    /// The node's archive. It is `None` if the node prunes its history and the operator has
+    /// configured no archive.
     pub(crate) folder: Option<Arc<Folder>>,
     /// Epochs whose rows in the store are damaged. They count as missing, so that the archive gets
     /// them from peers.
     unreadable: Mutex<Epochs>,
     /// The cut that was read last. Callers often ask for several records or pages of one.
     last_cut: Mutex<Option<Arc<Decided>>>,
-    /// The frame that was made last, with its epoch. A large one is sent in several parts.
+    /// The frame that was being served last, with its epoch. It is cached because a large frame is
+    /// sent in several parts.
     last_frame: Mutex<Option<(u64, Arc<Frame>)>>,
 }
 
@@ -113,8 +124,8 @@ impl Past {
         Committed(&self.store)
     }
 
-    /// The epochs from which the store alone can make segments. Each run ends with a certified
-    /// header.
+    /// Returns the epochs for which the store alone has everything that a segment needs. Each run
+    /// ends with a certified header.
     pub fn in_store(&self) -> Epochs {
         let reader = self.reader();
         let newest = self
@@ -167,7 +178,8 @@ impl Past {
         Span { last, ..listing.extent() }.without(&(&stored | &listing.epochs()))
     }
 
-    /// The last sealed epoch and the number of missing ones, if this node has an archive.
+    /// Returns the last archived epoch and the number of missing epochs, or `None` if this node has
+    /// no archive.
     pub fn progress(&self) -> Option<(u64, u64)> {
         Some((
             self.folder.as_ref()?.listing().extent().last,
@@ -175,8 +187,8 @@ impl Past {
         ))
     }
 
-    /// The first epoch from which on this node has no gap, if its store has none from `stored_from`
-    /// on. It is 0 if nothing is missing.
+    /// Returns the first epoch from which this node's history has no gap, given that the store is
+    /// complete from `stored_from` on. Returns 0 if the history reaches back to the genesis.
     pub fn first_complete(&self, stored_from: Epoch) -> Epoch {
         let archived = stored_from
             .0
@@ -185,8 +197,8 @@ impl Past {
         archived.map_or(stored_from, |first| Epoch(if first > 1 { first } else { 0 }))
     }
 
-    /// The digest of the header of `epoch` on this node's own chain, if the store knows it or an
-    /// indexed segment continues it.
+    /// Returns the digest of the header of `epoch` on this node's own chain. It comes from the
+    /// stored header itself, or from the next epoch's header in the store or in an indexed segment.
     pub(crate) fn digest_of(&self, epoch: u64) -> Option<Digest> {
         let next = epoch.checked_add(1)?;
         let header =
@@ -215,8 +227,8 @@ impl Past {
         read
     }
 
-    /// Stops using the copy of `epoch` that is damaged: its file if there is one, and else its rows
-    /// in the store.
+    /// Stops using a damaged copy of `epoch`, so that it is fetched again. It sets the epoch's file
+    /// aside if there is one, and otherwise marks its rows in the store as unreadable.
     pub(crate) fn discard(&self, epoch: u64, damage: &ArchiveError) {
         error!(epoch, "{damage}; the node fetches it again");
         match self
@@ -253,7 +265,8 @@ impl Past {
         Ok(head)
     }
 
-    /// The frame of an epoch, not verified. Returns `None` if nothing has happened in it.
+    /// Returns the unverified frame of an epoch from the archive or the store, or `None` if the
+    /// epoch's body is empty.
     pub(crate) fn frame(&self, epoch: u64) -> Result<Option<Frame>, ArchiveError> {
         if self.folder.as_ref().is_some_and(|folder| folder.listing().segment_of(epoch).is_some()) {
             return self.in_segment(epoch, |segment| segment.frame(epoch));
@@ -263,11 +276,12 @@ impl Past {
         Ok((body != Body::default()).then(|| Frame::pack(&body)))
     }
 
-    /// The next bytes of a segment for a peer, and where they continue. Without an `offset`, it
-    /// begins a segment with the newest epochs of `span` that this node has.
+    /// Returns the next part of a segment for a peer, and the position at which the download
+    /// continues. Without an `offset`, it starts a new segment with the newest epochs of `span`
+    /// that this node has.
     ///
     /// # Errors
-    /// [`ArchiveError`], which is `Missing` if this node has none of them.
+    /// [`ArchiveError`], which is `Missing` if this node does not have the requested epochs.
     pub fn serve(
         &self,
         span: Span,
@@ -352,19 +366,21 @@ impl Past {
         rows.iter().filter_map(|(key, _)| stored::number_of(key)).collect()
     }
 
-    /// The archived epochs that may have this id, among those that the store may no longer have.
+    /// Returns the archived epochs that may contain this id. Only epochs older than the store's
+    /// complete range are searched.
     fn epochs_of_id(&self, id: &Digest) -> Vec<u64> {
         let older = Span { first: 1, last: stored::first_kept(&self.reader()).0.saturating_sub(1) };
         self.epochs_with(tag_of_id(id), older, Order::Descending, EPOCHS_OF_ID_MAX)
     }
 
-    /// Whether [`Past::find`] is worth its cost for this id. This reads no file.
+    /// Returns whether [`Past::find`] could find this id. The check is cheap, because it reads no
+    /// archive file.
     pub fn may_have(&self, id: &Digest) -> bool {
         self.folder.is_some() && !self.epochs_of_id(id).is_empty()
     }
 
-    /// The record with this id and its cut, if it is in the archive and the store may no longer
-    /// have it.
+    /// Searches the archive for the record with this id, and returns it with its cut. Only epochs
+    /// that the store may no longer have are searched.
     pub fn find(&self, id: &Digest) -> Option<(Arc<Decided>, Record)> {
         self.epochs_of_id(id).into_iter().find_map(|epoch| {
             let decided = self.read(epoch).ok()?;
@@ -372,7 +388,7 @@ impl Past {
         })
     }
 
-    /// The receipt of such a record, if `is_wanted` accepts the record.
+    /// Builds the receipt of the archived record with this id, if `is_wanted` accepts the record.
     pub fn receipt(
         &self,
         id: &Digest,

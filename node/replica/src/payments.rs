@@ -1,14 +1,16 @@
 //! A bounded queue of client payments whose signatures are verified in batches.
 //!
-//! Calls are verified in groups ([`batcher`](crate::batcher)), and the valid payments of a group go
-//! to the core as one job. Messages of peers are verified elsewhere ([`ingress`](crate::ingress)),
-//! so neither side waits for the other.
+//! A *call* is one client request with one or more payments. Calls are verified in groups
+//! ([`batcher`](crate::batcher)), and the valid payments of a group go to the core as one job.
+//! Peers' messages are verified elsewhere ([`ingress`](crate::ingress)), so clients and peers do
+//! not wait for each other.
 //!
-//! A payment holds one of [`WAITING_MAX`] permits from its submission to the core's answer. If
-//! verification or the core is stuck, clients are refused and nothing grows.
+//! A payment holds one of [`WAITING_MAX`] permits from its submission until the core answers. If
+//! verification or the core is stuck, further clients are refused, so memory does not grow.
 //!
-//! When the core's queue is full, payers who have waited come first: a single payment whose payer
-//! has not paid for [`WAITED_S`] seconds may use the queue's reserve.
+//! The core's mempool has a *reserve* that keeps busy payers from locking others out. When the
+//! mempool is otherwise full, a call with a single payment may use the reserve if its payer has not
+//! paid for [`WAITED_S`] seconds.
 
 use crate::batcher::Batcher;
 use crate::watches::{SubmitError, Ticket};
@@ -30,22 +32,23 @@ pub const WAITING_MAX: usize = 16_384;
 /// Maximum number of payments per call.
 pub const CHECKED_MAX: usize = 1 << INDEX_BITS;
 
-/// Number of bits in a token for the payment's index in its call.
+/// The number of low bits in a reply token that hold the payment's index within its call.
 const INDEX_BITS: u32 = 10;
 
-/// Seconds after its last payment from which on a payer may use the reserve.
+/// How long a payer must not have paid before it may use the mempool's reserve, in seconds.
 pub const WAITED_S: u64 = 2;
 
 /// Number of slots in [`Payers`].
 const PAYER_SLOTS: usize = 1 << 16;
 
-/// Which payers have paid lately. Payers whose addresses hash to the same slot count as one, so the
-/// table has a fixed size.
+/// Tracks which payers have paid recently. Payers whose addresses hash to the same slot count as
+/// one, so the table has a fixed size.
 #[derive(Debug)]
 struct Payers {
-    /// From when on each may use the reserve, in seconds since `start`.
+    /// For each slot, the time from which its payers may use the reserve, in seconds since `start`.
     slots: Vec<AtomicU64>,
-    /// Random, so that nobody can choose another payer's slot.
+    /// A randomly keyed hasher, so that nobody can choose an address that shares another payer's
+    /// slot.
     hasher: RandomState,
     start: Instant,
 }
@@ -60,7 +63,7 @@ impl Payers {
         self.slots.get(usize::try_from(self.hasher.hash_one(payer)).ok()? % PAYER_SLOTS)
     }
 
-    /// These have signed payments just now.
+    /// Records that these payers have just submitted validly signed payments.
     fn note(&self, payers: impl Iterator<Item = Address>) {
         let from = self.start.elapsed().as_secs().saturating_add(WAITED_S);
         payers
@@ -77,9 +80,9 @@ impl Payers {
 /// Counts payments on their way to the core.
 #[derive(Debug, Default)]
 struct Gauge {
-    /// Submitted, but not answered.
+    /// The number of payments that are submitted but not answered.
     waiting: AtomicUsize,
-    /// Free space in the core's queue, as last reported.
+    /// The free space in the core's mempool, as last reported.
     room: AtomicUsize,
 }
 
@@ -89,18 +92,18 @@ impl Gauge {
         self.room.load(Ordering::Relaxed).min(WAITING_MAX)
     }
 
-    /// How many more are accepted now.
+    /// Returns how many more payments can be accepted now.
     fn free(&self) -> usize {
         self.room().saturating_sub(self.waiting.load(Ordering::Relaxed))
     }
 }
 
-/// The core's access to the gauge.
+/// The handle through which the core reports the free space in its mempool.
 #[derive(Debug)]
 pub(crate) struct Room(Arc<Gauge>);
 
 impl Room {
-    /// Reports the free space in the core's queue.
+    /// Reports how many more payments the core's mempool can take.
     pub(crate) fn set(&self, payments: usize) {
         self.0.room.store(payments, Ordering::Relaxed);
     }
@@ -126,7 +129,8 @@ struct Call {
     answers: Answers,
 }
 
-/// Whether each payment of a call is accepted. The call's watch gets all results together.
+/// Collects whether each payment of a call was accepted. The waiting client gets all results
+/// together.
 #[derive(Debug)]
 pub struct Answers {
     outcomes: Vec<Option<Result<Stage, SubmitError>>>,
@@ -161,7 +165,7 @@ pub struct Checked {
     answers: Answers,
 }
 
-/// The queue's entry, owned by the replica's handle. `J` is a job of the core.
+/// The submitting end of the queue, owned by the replica's handle. `J` is the core's job type.
 pub struct Payments<J> {
     calls: Batcher<Call, J>,
     gauge: Arc<Gauge>,
@@ -169,7 +173,8 @@ pub struct Payments<J> {
 }
 
 impl<J: Send + 'static> Payments<J> {
-    /// Opens the queue. Checked calls go to `core` as a `job`.
+    /// Starts the queue. Verified calls are wrapped by `job` and sent to `core`. `room` is the
+    /// initial free space in the core's mempool.
     ///
     /// # Errors
     /// The thread cannot be started.
@@ -191,8 +196,8 @@ impl<J: Send + 'static> Payments<J> {
         Ok(Payments { calls, gauge, payers })
     }
 
-    /// Queues payments in order as far as there are permits, and refuses the others. The results go
-    /// to `ticket`.
+    /// Queues as many payments as there are permits for, in order, and refuses the rest as busy.
+    /// The results go to `ticket`.
     pub(super) fn submit(&self, mut payments: Vec<Submission>, ticket: Ticket) {
         let has_waited =
             matches!(&payments[..], [only] if self.payers.has_waited(&only.slot().payer));
@@ -205,12 +210,13 @@ impl<J: Send + 'static> Payments<J> {
         if missing == 0 {
             answers.send();
         } else {
-            // If the core has ended, this drops the ticket.
+            // If the core has ended, the call is dropped with its ticket, which gives the client an
+            // error.
             self.calls.push(Call { payments, answers }, missing);
         }
     }
 
-    /// The core's access to the gauge.
+    /// Returns the handle through which the core reports the free space in its mempool.
     pub(crate) fn room(&self) -> Room {
         Room(self.gauge.clone())
     }
@@ -221,8 +227,9 @@ impl<J: Send + 'static> Payments<J> {
         self.gauge.free() == 0
     }
 
-    /// Takes at most `wanted` permits. Payments in excess are refused before their signatures are
-    /// verified, so that refusals stay cheap under overload.
+    /// Takes up to `wanted` permits, allowing `reserve` more than the mempool's reported free
+    /// space. Payments without a permit are refused before their signatures are verified, so
+    /// refusals stay cheap under overload.
     fn take(&self, wanted: usize, reserve: usize) -> Permits {
         let room = self.gauge.room().saturating_add(reserve).min(WAITING_MAX);
         let free = |waiting: usize| wanted.min(room.saturating_sub(waiting));
@@ -287,8 +294,7 @@ impl Checked {
     }
 }
 
-/// Calls that the core is working on. Dropping them ends their watches, so their clients get an
-/// error.
+/// The calls that the core is working on. If they are dropped, their waiting clients get an error.
 #[derive(Debug, Default)]
 pub(crate) struct Replies {
     open: HashMap<u64, Answers>,
@@ -296,13 +302,13 @@ pub(crate) struct Replies {
 }
 
 impl Replies {
-    /// Adds a call. Returns its payments with the tokens for [`Self::answer`].
+    /// Registers a call, and returns its payments, each with the token to pass to [`Self::answer`].
     pub(crate) fn open(
         &mut self,
         call: Checked,
     ) -> impl Iterator<Item = (u64, Verified<Submission>)> + use<> {
         let number = self.next;
-        // Calls have 54 bits: they never run out.
+        // Call numbers have 54 bits, so they do not wrap around in practice.
         self.next = number.wrapping_add(1) & (u64::MAX >> INDEX_BITS);
         self.open.insert(number, call.answers);
         let token =
@@ -310,7 +316,8 @@ impl Replies {
         call.payments.into_iter().map(move |(index, payment)| (token(index), payment))
     }
 
-    /// Records the core's answer for a token. Returns when its call has arrived.
+    /// Records the core's answer for a token, and replies to the client once the call is complete.
+    /// Returns the time at which the call arrived.
     pub(crate) fn answer(&mut self, token: u64, outcome: Result<Stage, Reject>) -> Option<Instant> {
         let number = token >> INDEX_BITS;
         let index = usize::try_from(token & ((1 << INDEX_BITS) - 1)).unwrap_or_default();

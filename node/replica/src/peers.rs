@@ -56,18 +56,19 @@ pub enum Contact {
     Met(PeerId),
     /// A peer was refused and disconnected.
     Refused(PeerId, HandshakeError),
-    /// A seat has new keys, so its replica has to be found anew.
+    /// A seat has new keys, so its replica has to be discovered again.
     Replaced(smt_types::message::NodeId),
 }
 
 /// The newest wire version that this program speaks. A connection uses the newest version that both
 /// nodes speak.
 pub const PROTOCOL_VERSION: u16 = 14;
-/// The oldest one. It must include the previous release, so that replicas can be upgraded one after
-/// another.
+/// The oldest wire version that this program speaks. The range must include the previous release's
+/// version, so that replicas can be upgraded one at a time.
 pub const PROTOCOL_VERSION_MIN: u16 = 14;
 
-/// What nodes of a network exchange first, to detect other networks.
+/// Returns the network and version information that nodes exchange first, so that they detect peers
+/// of other networks.
 #[must_use]
 pub fn tag(network: NetworkId, genesis_hash: Digest) -> NetworkTag {
     NetworkTag {
@@ -78,8 +79,8 @@ pub fn tag(network: NetworkId, genesis_hash: Digest) -> NetworkTag {
     }
 }
 
-/// Starts a swarm. The future is boxed so that the swarm is compiled here, once and with
-/// optimisation, and not in each calling crate.
+/// Starts a swarm. The future is boxed so that libp2p's code is compiled once, in this optimised
+/// crate. An unboxed future would be compiled again in each calling crate.
 pub fn spawn_swarm(
     config: SwarmConfig,
 ) -> BoxFuture<'static, Result<(SwarmHandle, EventReceiver), SpawnError>> {

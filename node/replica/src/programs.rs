@@ -1,10 +1,10 @@
 //! The threads that run the programs of shared objects ([`smt_consensus::executor`]), so that the
-//! core's thread never does.
+//! core thread never has to.
 //!
-//! Programs usually have the lower priority of the threads for clients, so that payments go first
-//! on a busy machine. But a replica that is behind has to run them faster than its shard does, so
-//! it gives them the core's priority. That takes a second thread, because raising a thread's
-//! priority needs privileges.
+//! Programs usually run at the same low priority as the threads that serve clients, so that
+//! payments go first on a busy machine. But a replica that is behind has to run programs faster
+//! than its shard does, so it gives them the core's priority. That takes a second thread, because
+//! raising a thread's priority needs privileges.
 
 use crate::gauges::Gauges;
 use crate::job::Job;
@@ -18,18 +18,20 @@ use std::sync::mpsc::{SyncSender, sync_channel};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
-/// Maximum number of waiting jobs. A replica has one out at a time, and each state that it has
-/// replaced may have left another.
+/// The most queued jobs. A replica normally has one job outstanding at a time. But when it switches
+/// to a fetched state, it may issue a new job while the old one is still queued.
 const WAITING_MAX: usize = 16;
 
-/// The core's end of the threads. When it is dropped, they end after their jobs.
+/// The core's handle to the programs threads. When it is dropped, the threads finish their jobs and
+/// end.
 pub(crate) struct Programs<J = executor::Job> {
     usual: SyncSender<J>,
     urgent: SyncSender<J>,
 }
 
 impl Programs {
-    /// Starts the threads. `hand_on` gives a job to the core; false if that has ended.
+    /// Starts the threads. `hand_on` sends a job's result to the core, and returns `false` if the
+    /// core has ended.
     ///
     /// # Errors
     /// A thread cannot be started.
@@ -39,8 +41,9 @@ impl Programs {
         recent: Arc<Recent>,
         hand_on: impl Fn(Job) -> bool + Send + 'static,
     ) -> std::io::Result<Programs> {
-        // A job holds the state that its results replace. It is kept for one more turn, so that the
-        // core does not have to free that state.
+        // Keep each job alive until the next one has run. A job holds a reference to the old state
+        // of the objects, which the core drops when it applies the job's results. Holding the last
+        // reference here means that this thread, and not the core, pays for freeing that state.
         let mut last = None;
         Programs::spawn(&format!("programs {node}"), move |job: executor::Job| {
             let begin = Instant::now();
@@ -56,17 +59,18 @@ impl Programs {
             for (entry, executed) in outcome.iter().flat_map(executor::Results::entries) {
                 recent.operations().note(entry, executed, clock::now_us());
             }
-            let goes_on = hand_on(
+            let should_continue = hand_on(
                 outcome.map_or_else(|panic| Job::Fail(panicked(&job, panic.as_ref())), Job::Ran),
             );
             drop(last.replace(job));
-            goes_on
+            should_continue
         })
     }
 }
 
 impl<J: Send + 'static> Programs<J> {
-    /// The threads take turns at `work`, until it returns false.
+    /// Spawns a low-priority and a normal-priority thread that run `work` on their jobs, one at a
+    /// time. A thread ends when `work` returns `false`.
     fn spawn(name: &str, work: impl FnMut(J) -> bool + Send + 'static) -> std::io::Result<Self> {
         let work = Arc::new(Mutex::new(work));
         let thread = |set_priority: fn()| {
@@ -85,16 +89,16 @@ impl<J: Send + 'static> Programs<J> {
         Ok(Programs { usual: thread(lower_priority)?, urgent: thread(|| ())? })
     }
 
-    /// Queues a job of a replica that is so many epochs `behind`. Its results come back as
-    /// [`Job::Ran`].
+    /// Queues a job, at the higher priority if the replica is `behind` by any epochs. The results
+    /// come back as [`Job::Ran`].
     pub(crate) fn run(&self, job: J, behind: u64) {
         let thread = if behind == 0 { &self.usual } else { &self.urgent };
-        // The threads end only after the core.
+        // The send does not fail in practice, because the threads outlive the core.
         drop(thread.send(job));
     }
 }
 
-/// Why the replica stops.
+/// Describes a panic during `job`, as the reason why the replica stops.
 fn panicked(job: &executor::Job, panic: &(dyn std::any::Any + Send)) -> String {
     let text = panic
         .downcast_ref::<String>()

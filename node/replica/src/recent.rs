@@ -1,7 +1,7 @@
-//! What this replica has done in the last minutes, for `smt_getActivity`. It is in memory only, and
-//! no part of the protocol.
+//! What this replica has done in the last few minutes, for `smt_getActivity`. The data is kept in
+//! memory only, and is not part of the protocol.
 //!
-//! Payments and operations have a lock each, so the core's thread never waits for the thread that
+//! Payments and operations have separate locks, so the core thread never waits for the thread that
 //! runs programs.
 
 mod operations;
@@ -22,12 +22,13 @@ pub struct Recent {
 }
 
 impl Recent {
-    /// The core's thread needs this lock, so readers only copy under it.
+    /// Locks the recent payments. The core thread needs this lock too, so callers should only copy
+    /// data while they hold it.
     pub fn payments(&self) -> MutexGuard<'_, RecentPayments> {
         self.payments.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The thread that runs programs needs this lock.
+    /// Locks the recent operations. The programs thread needs this lock too.
     pub fn operations(&self) -> MutexGuard<'_, RecentOperations> {
         self.operations.lock().unwrap_or_else(PoisonError::into_inner)
     }

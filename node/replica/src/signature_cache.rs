@@ -1,19 +1,21 @@
 //! A cache of valid signatures.
 //!
-//! A payment arrives again when its batch is sent again, and in batches of other gateways when its
-//! certificate is late. This happens when a replica is overloaded. Verifying each copy again would
-//! keep it overloaded. Signatures of headers arrive alone, then in certificates, then with credits.
+//! A payment arrives again when its batch is retransmitted, and in other gateways' batches when its
+//! certificate is late. Both happen when a replica is overloaded, and verifying every copy would
+//! keep it overloaded. Header signatures repeat too, because they arrive first alone, then in
+//! certificates, and then with credits.
 
 use rayon::prelude::*;
 use smt_types::crypto::Field;
 use smt_types::{Checker, Digest, JubPublicKey, JubSignature, PublicKey, Signature};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// Number of cached signatures: those of all payments that may not be in a cut yet. 4 MiB.
+/// The number of cache entries, which take 4 MiB. That is enough for the largest number of payments
+/// that can be waiting for a cut.
 const CACHED: usize = 1 << 18;
 
-/// Least number of signatures that a core checks at a time, where several cores share a batch. In
-/// smaller parts each would cost more.
+/// The fewest signatures in one part when a batch is split over several CPU cores. Smaller parts
+/// would cost more per signature.
 const PART_MIN: usize = 384;
 
 type Item = (PublicKey, Digest, Signature);
@@ -24,24 +26,25 @@ enum Scheme {
     BabyJubJub,
 }
 
-/// A checker that verifies each signature once with `C`. The cache holds 128 bits of a hash with a
-/// secret key.
+/// A signature checker that remembers valid signatures, so that the inner checker `C` verifies each
+/// only once. It stores a *mark* for each: 128 bits of a secretly keyed hash of the public key, the
+/// digest and the signature.
 pub(crate) struct SignatureCache<C> {
     inner: C,
-    /// One for each scheme.
+    /// The secret hash keys, one for each signature scheme.
     keys: [[u8; 32]; 2],
-    /// The newest signature for each index; 0 if empty.
+    /// A direct-mapped table that holds the newest mark at each index, or 0 if the entry is empty.
     valid: Mutex<Box<[u128]>>,
 }
 
 impl<C: Checker> SignatureCache<C> {
-    /// The caller provides a random key.
+    /// Creates an empty cache. `key` must be random and secret.
     pub(crate) fn new(inner: C, key: [u8; 32]) -> SignatureCache<C> {
         let keys = [0, 1].map(|scheme| *blake3::keyed_hash(&key, &[scheme]).as_bytes());
         SignatureCache { inner, keys, valid: Mutex::new(vec![0; CACHED].into_boxed_slice()) }
     }
 
-    /// The cache entry for a signature, its key and the signed digest.
+    /// Computes the mark for a public key, a signed digest and a signature.
     fn mark(
         &self,
         scheme: Scheme,
@@ -53,7 +56,7 @@ impl<C: Checker> SignatureCache<C> {
             (Scheme::Ed25519, [secret, _]) | (Scheme::BabyJubJub, [_, secret]) => secret,
         };
         let hash = blake3::keyed_hash(secret, &[&key[..], signed, signature].concat());
-        // 0 means empty.
+        // A mark is never 0, which stands for an empty entry.
         hash.as_bytes().first_chunk().map_or(1, |mark| u128::from_le_bytes(*mark).max(1))
     }
 
@@ -72,7 +75,8 @@ impl<C: Checker> SignatureCache<C> {
         is_valid
     }
 
-    /// Verifies with `check`, one of two functions of `C` for ed25519.
+    /// Verifies an ed25519 signature with `check` unless it is cached. `check` is `C::check` or
+    /// `C::check_member`.
     fn ed25519(
         &self,
         check: fn(&C, &PublicKey, &Digest, &Signature) -> bool,
@@ -82,7 +86,8 @@ impl<C: Checker> SignatureCache<C> {
         self.once(mark, || check(&self.inner, key, digest, signature))
     }
 
-    /// Verifies unknown signatures with `check` and returns the results for all.
+    /// Returns the validity of each item. Uncached signatures are verified with `check`, in
+    /// parallel if there are many.
     fn check_new(&self, items: &[Item], check: impl Fn(&[Item]) -> Vec<bool> + Sync) -> Vec<bool> {
         let mark = |(key, digest, signature): &Item| {
             self.mark(Scheme::Ed25519, key.as_bytes(), digest.as_bytes(), &signature.0)

@@ -126,25 +126,25 @@ pub enum StartError {
 
 /// What a replica needs to start.
 pub struct StartReplica {
-    /// The seat that its keys are meant for. It follows the shard while the committee has other
-    /// keys there.
+    /// The seat that the node's keys are meant for. The node runs as a follower while the committee
+    /// has different keys in that seat.
     pub node: NodeId,
     /// Its secrets.
     pub secrets: ReplicaSecrets,
-    /// Secrets that take their place once the committee has them.
+    /// The secrets that replace `secrets` once the committee has seated them.
     pub next_secrets: Option<ReplicaSecrets>,
-    /// The committees known. It learns those in the store.
+    /// The known committees of all shards. Opening the store adds the committees stored there.
     pub roster: Roster,
-    /// Peers that the operator has named, see [`Authenticator::trusting`].
+    /// The peers that the operator has named. See [`Authenticator::trusting`].
     pub bootnodes: Vec<PeerId>,
-    /// On a closed network, the only peers without a seat that it serves.
+    /// The only peers without a seat that the node serves if the network is closed.
     pub admitted: Vec<PeerId>,
     /// The directory of its store.
     pub dir: PathBuf,
-    /// The directory of the genesis file. If the network continues another one, its start states
-    /// lie there too.
+    /// The directory of the genesis file. For a restarted network, it also holds the shards' start
+    /// states.
     pub genesis_dir: PathBuf,
-    /// Whether its keys have never signed anything, see [`first_start`](crate::first_start).
+    /// Whether the node's keys have never signed anything. See [`first_start`](crate::first_start).
     pub is_first_start: bool,
     /// Its network.
     pub network: Arc<Network>,
@@ -170,7 +170,7 @@ pub struct StartReplica {
     pub archive: Option<ArchiveSettings>,
 }
 
-/// An opened store and the core built from it; nothing is sent yet.
+/// An opened store and the core that was rebuilt from it. Nothing has been sent yet.
 pub struct Opened {
     from: StartReplica,
     store: Arc<Store>,
@@ -179,7 +179,7 @@ pub struct Opened {
 }
 
 impl Opened {
-    /// What it runs as: its seat, or a follower.
+    /// Returns the id that the node runs as, which is its seat or else a follower's id.
     #[must_use]
     pub fn node(&self) -> NodeId {
         self.replica.me()
@@ -191,7 +191,7 @@ impl Opened {
         &self.from.secrets
     }
 
-    /// Secrets of this node that do not have their seat.
+    /// Returns this node's keys that have no seat, if any, with the seat that they are meant for.
     #[must_use]
     pub fn candidate(&self) -> Option<(NodeId, ReplicaSecrets)> {
         let StartReplica { node, secrets, next_secrets, .. } = &self.from;
@@ -205,14 +205,14 @@ impl Opened {
     }
 }
 
-/// The identity of a replica's store.
+/// Returns the bytes that tie a store to one network and seat.
 pub fn identity(genesis_hash: Digest, node: NodeId) -> Vec<u8> {
     let mut identity = genesis_hash.0.to_vec();
     identity.extend(borsh::to_vec(&node).unwrap_or_default());
     identity
 }
 
-/// Opens the store and rebuilds the core from it. Blocks, and takes one hash per account.
+/// Opens the store and rebuilds the core from it. This blocks, and costs one hash per account.
 ///
 /// # Errors
 /// [`StartError`].
@@ -223,8 +223,8 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     let first =
         from.network.committee(node.shard).and_then(|committee| committee.keys(node.replica));
     if first.is_some_and(|first| first.ed25519 != from.secrets.key()) {
-        // New keys follow the shard until they have their seat, so they can take over a follower's
-        // store: it has nothing that was signed.
+        // A node with new keys runs as a follower until it gets its seat, so it may take over a
+        // follower's store. That is safe, because a follower has signed nothing.
         let follower = self::identity(from.genesis_hash, NodeId::follower(node.shard));
         Store::transfer(&from.dir, &follower, &identity).map_err(store_error)?;
     }
@@ -235,7 +235,8 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     if let Some(next) = from.next_secrets.take_if(|next| newest.seats(node.replica, &next.key())) {
         from.secrets = next;
     }
-    // The address book knows the peers of genesis.
+    // The address book lists the peers at genesis, so forget those whose seat has since changed
+    // keys.
     for (seat, peer) in from.peer_book.all() {
         let key = |committee: &Committee| committee.keys(seat.replica).map(|keys| keys.ed25519);
         if from
@@ -274,8 +275,9 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     readable(&disk)?;
     checked?;
     if !node.is_follower() {
-        // This is recorded for each key, because a store can be older than its use by a key: it may
-        // be imported, or be a follower's.
+        // Record the time since which this store has been used with each key, which tells the core
+        // whether the key may have signed anything that the store lacks. The store's own age would
+        // not do, because an imported store or a follower's store existed before the key used it.
         let since_us = if from.is_first_start { 0 } else { from.clock.now().max(1) };
         let keys =
             std::iter::once(&from.secrets).chain(&from.next_secrets).map(ReplicaSecrets::key);
@@ -294,8 +296,8 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     Ok(Opened { from, store, replica, past })
 }
 
-/// The state in which the shard starts, if the network continues another one. Only the seats of the
-/// genesis need that file. Any other node starts without it, and fetches a state from its peers.
+/// Loads the shard's start state if this is a restarted network. Only replicas seated at genesis
+/// require that file. Any other node may start without it, and then fetches a state from its peers.
 fn start_state(from: &StartReplica) -> Result<Option<ShardLedger>, StartError> {
     let StartReplica { node, genesis, .. } = from;
     let path = from.genesis_dir.join(restart::start_path(node.shard));
@@ -307,7 +309,7 @@ fn start_state(from: &StartReplica) -> Result<Option<ShardLedger>, StartError> {
     Ok(is_wanted.then(|| restart::read_start(&path, genesis, node.shard)).transpose()?)
 }
 
-/// Whether a ledger only stands in for a start state that this node does not have.
+/// Returns whether `ledger` is only a placeholder for a start state that this node does not have.
 fn lacks_state(genesis: &Genesis, ledger: &ShardLedger) -> bool {
     smt_consensus::Ledger::epoch(ledger) == Epoch(0)
         && genesis.predecessor.is_some()
@@ -324,7 +326,8 @@ fn open_past(from: &StartReplica, store: Arc<Store>) -> Result<Past, StartError>
     let folder = Folder::open(dir, from.genesis.clone(), trust.clone())?;
     let listing = folder.listing();
     if listing.start <= 1 && listing.checkpoints.is_empty() {
-        // Without the file, the archive proves balances only from its first checkpoint on.
+        // Save the start state as the checkpoint of epoch 0. Without it, the archive can prove
+        // balances only from its first later checkpoint on.
         if let Ok(Some(start)) = start_state(from) {
             Balances::save_start(
                 &folder,
@@ -334,12 +337,15 @@ fn open_past(from: &StartReplica, store: Arc<Store>) -> Result<Past, StartError>
     }
     drop(listing);
     if *is_prompt {
-        // An operator should learn at once that the directory cannot be written.
+        // Write to the archive now, so that the operator learns at once if the directory is not
+        // writable.
         folder.publish()?;
     }
     Ok(Past::new(store, trust, Some(Arc::new(folder))))
 }
 
+/// Checks that the loaded ledger has the state root in the header of its epoch, so that a replica
+/// never runs on a damaged store.
 fn check_root(from: &StartReplica, ledger: &ShardLedger, disk: &Disk) -> Result<(), StartError> {
     use smt_consensus::Ledger as _;
     let (node, epoch, got) = (from.node, ledger.epoch(), ledger.state_root());
@@ -422,7 +428,8 @@ pub async fn start(
     let gate = gate.sharing(from.roster.clone());
     let (jobs, queue) = sync_channel(JOBS_MAX);
     let events = Arc::new(Events::default());
-    // A replica that has stopped voting for good reports it from the start.
+    // If the replica has stopped voting for good, put that into the initial status, so that it is
+    // visible from the start.
     let not_voting = match replica.voting() {
         Voting::No(reason) => {
             if !is_follower {
@@ -480,7 +487,8 @@ pub async fn start(
         seals_promptly: from.archive.as_ref().is_some_and(|archive| archive.is_prompt),
     });
     let (queries, asks) = mpsc::channel(follower::WAITING_MAX);
-    // Weak, because the core ends when its last handle is gone.
+    // Give the programs threads only a weak reference to the handle. The core ends when the last
+    // handle is dropped, and it owns these threads, so a strong reference would keep it alive.
     let to_core = Arc::downgrade(&handle);
     let hand_on = move |job| {
         to_core
@@ -533,7 +541,7 @@ pub async fn start(
         .name(format!("core {node}"))
         .spawn(move || core.run())
         .map_err(|source| StartError::Thread { node, source })?;
-    // Before any connection is told.
+    // Subscribe before the ingress task starts, so that no connection event is missed.
     let contacts = handle.contacts();
     let mut tasks = vec![tokio::spawn(
         HandOvers {

@@ -1,13 +1,14 @@
 //! The stream of decided cuts, by which a follower keeps up with its shard and a late replica
 //! catches up.
 //!
-//! A request names the next cut, and the answer has as many cuts as fit, each with everything that
-//! is needed to execute it. A replica holds the request while it has nothing new. The next request
-//! leaves before the answer is executed, so no cut waits for a round trip.
+//! A request names the next cut. The answer has as many cuts as fit, each with all messages needed
+//! to execute it. A replica that has nothing new holds the request open (long polling). The next
+//! request is sent before the answer is executed, so no cut waits for a round trip.
 //!
-//! The cuts are ordinary messages, which are verified as usual. If a source leaves something out,
-//! the core requests it as after any loss. A source is kept only while its cuts are fresh or bring
-//! this node nearer, so a faulty one cannot hold it back.
+//! The cuts are ordinary messages, which are verified as usual. If the *source*, the replica that
+//! serves the stream, leaves something out, the core requests it as after any loss. A source is
+//! kept only while its cuts are fresh or help this node catch up, so a faulty source cannot hold
+//! the node back.
 
 use crate::handle::ReplicaHandle;
 use crate::ingress;
@@ -28,33 +29,33 @@ use tracing::debug;
 /// The longest time for which a replica holds a request.
 pub const HOLD: Duration = Duration::from_secs(1);
 
-/// An answer gets no further message once it has so many bytes.
+/// The size at which an answer takes no further message, in bytes.
 const ANSWER_BYTES: usize = 2 << 20;
 
 /// The most cuts in an answer.
 const CUTS_MAX: usize = 64;
 
 /// The time limit for an answer, and for executing a cut whose messages have all arrived.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The time between two looks at whether the stream is needed, and the pause after an answer that
-/// was of no use.
+/// The interval between checks whether the stream is needed, and the pause after a useless answer.
 const IDLE: Duration = Duration::from_millis(100);
 
-/// The time between two looks at whether a cut has been executed. The core needs as long after a
-/// cut to forget its batches.
+/// The interval between checks whether a cut has been executed. The stream also waits this long
+/// after each cut, because the core needs that time to drop the cut's batches.
 const EXECUTING: Duration = Duration::from_millis(3);
 
-/// For so long after the stream has delivered, the core's own requests for cuts and their parts are
-/// dropped, because they are on their way.
+/// How long after a delivery the core skips its own requests for cuts and their parts, in
+/// microseconds. The stream is already fetching them.
 const QUIET_US: u64 = 500_000;
 
-/// A replica that misses a single cut gets it faster by the core's own requests.
+/// The number of epochs that a replica must be behind to use the stream. If it has missed only one
+/// cut, the core's own requests fetch that faster.
 const BEHIND_MIN: u64 = 2;
 
-/// The cuts from a position on, as far as this store has them and they fit into one answer. If
-/// there are more, the answer ends with the newest header, which tells the requester how far behind
-/// it is.
+/// Builds the answer to a stream request, with the stored cuts from the given position on that fit
+/// into one answer. If there are more, the answer also carries the newest header, which tells the
+/// requester how far behind it is.
 pub fn answer(
     reader: &dyn Reader,
     here: ShardAddress,
@@ -86,7 +87,8 @@ pub fn answer(
     Answer::Cuts(parts, newest.map(Box::new))
 }
 
-/// The position after the `parts` of an answer to a request for `from`.
+/// Returns the position that follows `parts`, which were received in answer to a request for
+/// `from`.
 fn after(from: Position, parts: &[CutPart]) -> Position {
     parts.iter().fold(from, |(epoch, skip), part| match part.is_last {
         true => (Epoch(epoch.0.saturating_add(1)), 0),
@@ -103,7 +105,7 @@ struct Request {
     answer: JoinHandle<Option<Answer>>,
 }
 
-/// The task that feeds the core.
+/// The task that fetches cuts and feeds them to the core.
 pub(crate) struct Stream {
     pub(crate) handle: Arc<ReplicaHandle>,
     pub(crate) peer_book: Arc<PeerBook>,
@@ -126,8 +128,8 @@ impl Stream {
                 tokio::time::sleep(IDLE).await;
                 continue;
             };
-            // A cut may be larger than an answer, so the next source continues where the last one
-            // has stopped.
+            // A cut may be larger than one answer, so the next source continues where the last one
+            // stopped.
             let from = position.filter(|(epoch, _): &Position| *epoch == next.0).unwrap_or(next);
             (source, position) = (replica.0, self.follow(self.request(replica, from)).await);
             if position.is_none_or(|reached| reached == from) {
@@ -148,7 +150,8 @@ impl Stream {
         self.handle.status().epoch
     }
 
-    /// The next connected replica of the shard, in the order of the seats.
+    /// Returns the connected replica of the shard that follows `last` in seat order, wrapping
+    /// around.
     fn replica_after(&self, last: NodeId) -> Option<(NodeId, PeerId)> {
         let mut replicas = self.peer_book.among(self.handle.swarm().connected());
         replicas.retain(|node, _| node.shard == last.shard);
@@ -163,7 +166,7 @@ impl Stream {
         let swarm = self.handle.swarm().clone();
         let answer = tokio::spawn(async move {
             let answer =
-                swarm.request_when_free(source.1, Ask::Cuts(from).encode(), IDLE, PATIENCE).await;
+                swarm.request_when_free(source.1, Ask::Cuts(from).encode(), IDLE, TIMEOUT).await;
             Answer::decode(
                 &answer.inspect_err(|error| debug!(node = %source.0, %error, "no cuts")).ok()?,
             )
@@ -172,16 +175,17 @@ impl Stream {
         Request { source, from, answer }
     }
 
-    /// Takes cuts from one source for as long as it serves well. Returns the position that it has
-    /// reached, unless it has sent something wrong.
+    /// Streams cuts from one source for as long as it is useful and the stream is needed. Returns
+    /// the position reached, or `None` if the source sent something invalid.
     async fn follow(&self, mut request: Request) -> Option<Position> {
         loop {
             let (began, before) = (Instant::now(), self.decided());
             let Request { source, from, answer } = request;
             let Ok(Some(Answer::Cuts(parts, newest))) = answer.await else { return Some(from) };
             if parts.is_empty() {
-                self.hand(source, Vec::from_iter(newest.map(Message::Header))).await?;
-                // An honest replica with nothing new has held the request.
+                self.pass_to_core(source, Vec::from_iter(newest.map(Message::Header))).await?;
+                // An honest replica with nothing new holds the request open. Switch sources if this
+                // one answered too quickly, or if our newest cut is stale.
                 if began.elapsed().saturating_mul(2) < HOLD || !self.is_fresh() || !self.is_needed()
                 {
                     return Some(from);
@@ -203,7 +207,8 @@ impl Stream {
         }
     }
 
-    /// Whether the newest cut is about as recent as a healthy shard's, by the peers' clocks.
+    /// Returns whether our newest cut is about as recent as a healthy shard's would be, judged by
+    /// the peers' clocks.
     fn is_fresh(&self) -> bool {
         let ahead_us = self.handle.clock().ahead_us.unwrap_or(0);
         let now_us = self.clock.now().saturating_add_signed(ahead_us.saturating_neg());
@@ -212,8 +217,8 @@ impl Stream {
             && self.handle.pulse().idle_us() <= age_max_us
     }
 
-    /// Hands the cuts of an answer to the core, each once the one before has been executed. Returns
-    /// `None` if that fails.
+    /// Passes the cuts of an answer to the core, each after the previous one has been executed.
+    /// Returns `None` if a cut is invalid or is not executed in time.
     async fn execute(
         &self,
         source: (NodeId, PeerId),
@@ -223,7 +228,8 @@ impl Stream {
     ) -> Option<()> {
         let (Epoch(first), mut skip) = from;
         for (epoch, CutPart { mut messages, is_last }) in (first..).zip(parts) {
-            // The core ignores the header of a cut that it has not executed yet.
+            // Hold the cut's header back until the cut is executed, because the core would ignore
+            // it before then.
             let header = messages.pop_if(|message| matches!(message, Message::Header(_)));
             if epoch > self.decided() {
                 let is_decision = |message: &Message| matches!(message, Message::Decision(decision) if decision.value.epoch.0 == epoch);
@@ -232,13 +238,13 @@ impl Stream {
                 }
                 self.handle.gauges.quiet_until(self.clock.now().saturating_add(QUIET_US));
                 messages.extend(newest.take());
-                self.hand(source, messages).await?;
+                self.pass_to_core(source, messages).await?;
                 if !is_last {
                     return Some(());
                 }
                 self.until_executed(epoch).await?;
             }
-            self.hand(source, Vec::from_iter(header)).await?;
+            self.pass_to_core(source, Vec::from_iter(header)).await?;
             skip = 0;
         }
         Some(())
@@ -249,15 +255,22 @@ impl Stream {
         loop {
             let is_done = self.decided() >= epoch;
             tokio::time::sleep(EXECUTING).await;
-            if is_done || began.elapsed() >= PATIENCE {
+            if is_done || began.elapsed() >= TIMEOUT {
                 return is_done.then_some(());
             }
         }
     }
 
-    /// Verifies messages, and hands them to the core as one job, so that it does not request what
-    /// is among them. Returns `None` if one is invalid or of an unknown committee.
-    async fn hand(&self, (node, peer): (NodeId, PeerId), messages: Vec<Message>) -> Option<()> {
+    /// Verifies messages and passes them to the core. Returns `None` if a message is invalid or
+    /// refers to an unknown committee.
+    ///
+    /// All messages go in one job. Otherwise the core would handle the first ones, notice that the
+    /// others are missing, and request them needlessly.
+    async fn pass_to_core(
+        &self,
+        (node, peer): (NodeId, PeerId),
+        messages: Vec<Message>,
+    ) -> Option<()> {
         let (mut valid, mut messages) =
             (Vec::new(), messages.into_iter().map(|message| (node, message)).peekable());
         while messages.peek().is_some() {

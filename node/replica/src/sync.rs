@@ -15,6 +15,13 @@
 //! kept ([`smt_ledger::snapshot`]), so it may come from anybody. Afterwards the replica catches up
 //! with the later cuts as after a short absence, and asks its peers whether it may vote. A snapshot
 //! never includes votes.
+//!
+//! The state is fetched in *chunks*, which are requested by their position in the trie's key space.
+//! A chunk's Merkle path also proves which neighbouring parts of the trie are empty. So a peer
+//! cannot leave anything out, and its first false answer is detected.
+//!
+//! The state goes to a file first, because it can be larger than one write set. Building a whole
+//! new store instead would lose the replica's votes.
 
 pub mod file;
 pub(crate) mod lease;

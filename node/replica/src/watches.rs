@@ -1,12 +1,12 @@
-//! The one way by which the outcome of a payment returns to a waiting client.
+//! Returns the outcomes of payments to waiting clients. No other path does so.
 //!
-//! A call opens a [`Watch`] *before* it submits or looks up its payments, so it cannot miss a
-//! stage. The core's thread records in the watch how each payment starts ([`Ticket`]) and each
-//! stage that it reaches ([`events`](crate::events)). The call is woken once: when all its payments
-//! have reached the wanted stage or have failed, or at its deadline.
+//! A client's call opens a [`Watch`] *before* it submits or looks up its payments, so it cannot
+//! miss a stage. The watch then learns each payment's initial stage through its [`Ticket`], and
+//! each later stage from the core thread ([`events`](crate::events)). The call is woken only once,
+//! either when all its payments have reached the wanted stage or failed, or at its deadline.
 //!
-//! A watch has one entry for each payment and ends with its call, so the endpoint's limits bound
-//! the table.
+//! A watch has one entry for each payment and ends with its call, so the endpoint's limits on calls
+//! also bound the table.
 
 use smt_api::stage::{Stage, rank};
 use smt_consensus::{ROOM_MIN, Reject};
@@ -17,7 +17,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout_at};
 
-/// How far a payment has come, or why it goes no further.
+/// The stage that a payment has reached, or the reason why it failed.
 pub type Progress = Result<Reached, Failure>;
 
 /// The latest stage of a payment.
@@ -27,7 +27,7 @@ pub struct Reached {
     pub stage: Stage,
     /// The epoch, if it is known. There is none before stage `final`.
     pub epoch: Option<Epoch>,
-    /// The payment's batch and its index there, if it has just become final.
+    /// The payment's batch and its index in that batch, if it has just become final.
     pub final_at: Option<(Digest, u16)>,
 }
 
@@ -37,12 +37,12 @@ impl From<Stage> for Reached {
     }
 }
 
-/// Why a payment goes no further at this replica.
+/// Why a payment has failed at this replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Failure {
-    /// The replica has not accepted it.
+    /// The replica did not accept the payment.
     Refused(SubmitError),
-    /// The replica has abandoned it at this stage.
+    /// The replica abandoned the payment at this stage.
     GaveUp(Stage, Reject),
 }
 
@@ -78,7 +78,7 @@ pub struct Watches {
 struct Table {
     /// Calls that are not answered yet, by number.
     calls: HashMap<u64, Call>,
-    /// The calls that watch a payment, each with the payment's index in it.
+    /// For each payment, the calls that watch it, each with the payment's index in that call.
     watchers: HashMap<PaymentId, Vec<(u64, usize)>>,
     next: u64,
 }
@@ -87,7 +87,8 @@ struct Table {
 struct Call {
     wanted: Stage,
     payments: Vec<Progress>,
-    /// Number of payments that it still waits for; `None` until its ticket is used.
+    /// The number of payments that the call still waits for, or `None` until its ticket has been
+    /// used.
     open: Option<usize>,
     is_late: bool,
     reply: oneshot::Sender<Vec<Progress>>,
@@ -119,7 +120,8 @@ impl Watches {
     ) -> (Watch, Ticket) {
         let (reply, answer) = oneshot::channel();
         let payments = vec![Ok(Stage::Received.into()); ids.len()];
-        // The ticket alone answers a call that waits for `received`.
+        // A call that waits only for `received` is answered by its ticket, so it need not watch any
+        // ids.
         let ids: Vec<PaymentId> =
             if wanted == Stage::Received { Vec::new() } else { ids.collect() };
         let number = self.with_table(|table| {
@@ -200,8 +202,8 @@ pub struct Watch {
 
 impl Watch {
     /// Waits until all payments have reached the wanted stage or failed, and returns their progress
-    /// in order. After `deadline`, it waits only for the ticket. Returns `None` if that is dropped
-    /// unused.
+    /// in order. After `deadline`, it waits only for the ticket to report the initial stages.
+    /// Returns `None` if the ticket is dropped unused.
     pub async fn wait(mut self, deadline: Instant) -> Option<Vec<Progress>> {
         if let Ok(answer) = timeout_at(deadline, &mut self.answer).await {
             return answer.ok();
@@ -227,23 +229,25 @@ impl Drop for Watch {
     }
 }
 
-/// Reports to a watch where its payments start. It travels with submitted payments, so if a core
-/// that stops or replaces its state drops them, the watch ends too.
+/// Reports the initial stage of each payment to a watch. The ticket travels with the submitted
+/// payments. If the core drops them because it stops or replaces its state, the ticket is dropped
+/// too, which ends the watch.
 #[derive(Debug)]
 pub struct Ticket {
-    /// `None` once it is used.
+    /// The table of watches, or `None` once the ticket has been used.
     watches: Option<Arc<Watches>>,
     number: u64,
 }
 
 impl Ticket {
-    /// Records for each payment, in order, its present stage or why it is refused.
+    /// Records each payment's initial stage, or the reason for refusing it, in the call's order.
     pub fn start(mut self, payments: impl Iterator<Item = Result<Reached, SubmitError>>) {
         let Some(watches) = self.watches.take() else { return };
         let start = |call: &mut Call| {
             for (progress, start) in call.payments.iter_mut().zip(payments) {
                 let start = start.map_err(Failure::Refused);
-                // Events may have taken the payment further already.
+                // Do not move a payment backwards, because events may already have reported a later
+                // stage.
                 let is_passed = |start: Reached| pending(progress, start.stage).is_none();
                 if !pending(&start, call.wanted).is_some_and(is_passed) {
                     *progress = start;

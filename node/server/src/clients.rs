@@ -1,18 +1,22 @@
-//! The one place where clients are charged, for the memory that the node holds for them and for the
-//! time that it spends on them.
+//! Charges clients for the memory that the node holds for them and for the CPU time that it spends
+//! on them. All such accounting goes through this module.
 //!
-//! Every limit holds for a client's address and for the [networks](client_networks) around it.
-//! Memory is taken from a [`Share`] before it is used. CPU time is measured, and goes to one of
-//! three [`Budget`]s, so that no kind of work starves a client's other kinds:
+//! Every limit applies to a client's IP address and to the [networks](client_networks) that contain
+//! it, such as its IPv6 /48. A *free* client is exempt from all these limits by address.
+//!
+//! Memory is reserved before it is used, from a memory account called a [`Share`]. CPU time is
+//! measured and charged to one of three [`Budget`]s, so that one kind of work cannot starve a
+//! client's other kinds:
 //!
 //! | budget | pays for | when it is overdrawn |
 //! | --- | --- | --- |
 //! | calls | the price of each call, and its time in getters, in the core and on other nodes | calls are refused |
 //! | connections | reading, parsing, answering and writing, including all errors | the connections pause |
-//! | subscriptions | looking for news, and running watched getters | the subscriptions pause |
+//! | subscriptions | checking for new events, and running watched getters | the subscriptions pause |
 //!
 //! A budget is checked before each piece of work, so a client overdraws it by little more than one
-//! piece for each thread.
+//! piece for each thread. In this module, a *payer* is the party that is charged for work, not the
+//! sender of a payment.
 
 mod places;
 mod rate;
@@ -36,21 +40,22 @@ use std::task::ready;
 use std::time::{Duration, Instant};
 use tokio::time::{Sleep, sleep};
 
-/// The CPU time that a unit of the rate limit stands for: about what a query takes.
+/// The CPU time that one unit of the rate limit represents, which is about the cost of a query.
 const UNIT: Duration = Duration::from_micros(50);
 
-/// Shortest pause of a task whose budget is overdrawn. Waking many tasks more often would itself
-/// take the time that the pause saves.
+/// The shortest pause of a task whose budget is overdrawn. Waking many tasks more often would use
+/// up the time that the pause saves.
 const PAUSE_MIN: Duration = Duration::from_millis(250);
 
-/// A node that forwards calls gets as large a share as so many clients, like an IPv6 site.
+/// A node that forwards calls to us gets as large a share as this many clients. An IPv6 site (a
+/// /48) gets the same.
 const NODE_CLIENTS: u32 = 4;
 
-/// Stands for a client, for a network around it, or for a node that forwards its calls. Other nodes
-/// cannot tell which address it is.
+/// An opaque id for a client, for a network that contains it, or for a node that forwards its
+/// calls. It is a keyed hash, so other nodes cannot recover the address from it.
 pub(crate) type Party = u64;
 
-/// The party of a network or a node.
+/// Returns the opaque id of a network or a node.
 pub(crate) fn party(who: impl Hash) -> Party {
     static SECRET: LazyLock<RandomState> = LazyLock::new(RandomState::new);
     SECRET.hash_one(who)
@@ -78,7 +83,8 @@ impl Clients {
         let limit = |per_s, burst_ms: u32| {
             RateLimit::new(UNIT.saturating_mul(per_s), Duration::from_millis(burst_ms.into()))
         };
-        // An operator who allows few calls does not want each of them to be slow.
+        // The budgets for connections and subscriptions never fall below the default rate. An
+        // operator who lowers the rate wants fewer calls, not slower ones.
         let usual = RpcConfig::default();
         let time = || limit(config.rate_per_s.max(usual.rate_per_s), usual.rate_burst_ms);
         let budgets = (config.rate_per_s > 0)
@@ -87,8 +93,8 @@ impl Clients {
         Arc::new(Clients { memory, budgets, charged: Stopwatch::default() })
     }
 
-    /// The client at `ip`, on the connection with the memory account `connection`. A free client
-    /// has no limits by address.
+    /// Returns the client at `ip`, on the connection whose memory account is `connection`. A free
+    /// client is exempt from the limits by address.
     pub(crate) fn client(
         self: &Arc<Self>,
         ip: IpAddr,
@@ -109,8 +115,9 @@ impl Clients {
 #[derive(Clone, Debug)]
 pub(crate) struct Client {
     pub(crate) ip: IpAddr,
-    /// Clients on this machine and those in `rpc.exempt` are free, so that load tests measure the
-    /// node. Local proxies are not.
+    /// Whether the client is exempt from the limits by address. This holds for clients on this
+    /// machine and in `rpc.exempt`, so that load tests measure the node and not its limits. It does
+    /// not hold for local proxies.
     pub(crate) is_free: bool,
     pub(crate) memory: Share,
     all: Arc<Clients>,
@@ -127,16 +134,17 @@ impl Client {
         Ok(())
     }
 
-    /// This client as the payer of some kind of work.
+    /// Returns a payer that charges work to this client's `budget`.
     pub(crate) fn paying(&self, budget: Budget) -> Payer {
         Payer::Client(self.clone(), budget)
     }
 
+    /// Returns the rate limit for `budget`, or `None` if this client is exempt or limits are off.
     fn limit(&self, budget: Budget) -> Option<&RateLimit> {
         self.all.budgets.as_ref().filter(|_| !self.is_free)?.get(budget as usize)
     }
 
-    /// How long the budget stays overdrawn.
+    /// Returns the time until `budget` is no longer overdrawn, or `None` if it is not overdrawn.
     fn overdraft(&self, budget: Budget) -> Option<Duration> {
         self.limit(budget)?.overdraft(self.ip, Instant::now())
     }
@@ -180,9 +188,9 @@ impl Stopwatch {
 #[derive(Debug, Default)]
 pub(crate) struct Remote {
     pub(crate) node: Party,
-    /// That node's pseudonym for the client.
+    /// The forwarding node's pseudonym for the client.
     pub(crate) client: u64,
-    /// How much the client has under way here, by that node's word.
+    /// The amount of work that the client has in progress here, as reported by the forwarding node.
     pub(crate) load: u32,
     pub(crate) spent: Stopwatch,
 }
@@ -194,26 +202,27 @@ pub(crate) enum Payer {
     #[default]
     Node,
     Client(Client, Budget),
-    /// Another node has forwarded the call. The answer reports the time, and that node charges its
-    /// client.
+    /// Another node has forwarded the call. Our answer reports the CPU time used, and that node
+    /// charges it to its client.
     Peer(Arc<Remote>),
 }
 
 impl Payer {
-    /// The client, if it is one of this endpoint.
+    /// Returns the client, if the payer is a direct client of this endpoint.
     pub(crate) fn client(&self) -> Option<&Client> {
         if let Payer::Client(client, _) = self { Some(client) } else { None }
     }
 
-    /// The widest network around the client, and the kind of its work. `None` unless the payer is a
-    /// client with limits.
+    /// Returns the widest IP network that contains the client, and the budget that its work is
+    /// charged to. Returns `None` unless the payer is a client with limits.
     pub(crate) fn account(&self) -> Option<(IpNet, Budget)> {
         let Payer::Client(Client { ip, is_free: false, .. }, budget) = self else { return None };
         client_networks(*ip).next_back().map(|(widest, _)| (widest, *budget))
     }
 
-    /// The client and the groups that it belongs to, the widest last, each with the number of
-    /// clients' shares that it gets. There are none for a client without limits.
+    /// Returns the ids of the client and of the groups that it belongs to, the widest last. Each
+    /// comes with its share, as a multiple of one client's share. The list is empty for a payer
+    /// without limits.
     pub(crate) fn parties(&self) -> Vec<(Party, u32)> {
         match self {
             Payer::Client(Client { ip, is_free: false, .. }, _) => {
@@ -226,7 +235,8 @@ impl Payer {
         }
     }
 
-    /// The last of those, or 0.
+    /// Returns the id of the widest group that the payer belongs to, or 0 for a payer without
+    /// limits.
     pub(crate) fn widest_party(&self) -> Party {
         self.parties().pop().map_or(0, |(party, _)| party)
     }
@@ -240,14 +250,15 @@ impl Payer {
         }
     }
 
-    /// How long the payer's budget stays overdrawn.
+    /// Returns the time until the payer's budget is no longer overdrawn, or `None` if it is not
+    /// overdrawn.
     pub(crate) fn overdraft(&self) -> Option<Duration> {
         if let Payer::Client(client, budget) = self { client.overdraft(*budget) } else { None }
     }
 
-    /// Refuses work that has waited in a queue, if the payer's earlier work has taken far more than
-    /// it may. A small overdraft is tolerated, because the price of this very call may have caused
-    /// it.
+    /// Refuses work that has waited in a queue, if the payer has overdrawn its budget by a second
+    /// or more in the meantime. A smaller overdraft is tolerated, because the price of this very
+    /// call may have caused it.
     pub(crate) fn check(&self) -> Result<(), RpcError> {
         if let Payer::Client(client, budget) = self {
             client.check(*budget, Duration::from_secs(1))
@@ -258,7 +269,8 @@ impl Payer {
 
     /// Runs `work` on this thread, and charges its time.
     pub(crate) fn run<T>(&self, work: impl FnOnce() -> T) -> T {
-        // Reading a thread's clock takes a system call.
+        // Skip the measurement if nobody is charged, because reading a thread's clock costs a
+        // system call.
         if matches!(self, Payer::Node | Payer::Client(Client { is_free: true, .. }, _)) {
             return work();
         }
@@ -267,7 +279,8 @@ impl Payer {
         result
     }
 
-    /// Charges each step of `work`, and pauses it while the budget is overdrawn.
+    /// Wraps the future `work` so that each poll is charged to the payer, and polling pauses while
+    /// the budget is overdrawn.
     pub(crate) fn meter<F: Future + Unpin>(
         self,
         mut work: F,

@@ -1,7 +1,8 @@
-//! What follows a request through all services without being passed by hand: who asks, who pays,
-//! and until when.
+//! The task-local context of a request: who is logged in, who pays for the work, and the deadline.
+//! It reaches all services without being passed as an argument.
 //!
-//! A task that is spawned has no context, so forgetting one denies access instead of granting it.
+//! A spawned task does not inherit the context, and runs as if nobody were logged in. So code that
+//! forgets to pass the context on denies access instead of granting it.
 
 use crate::clients::Payer;
 use smt_api::schema::TIMEOUT_MS_DEFAULT;
@@ -16,7 +17,7 @@ tokio::task_local! {
 /// The context of a request, or of a subscription.
 #[derive(Clone, Default)]
 pub(crate) struct Context {
-    /// The key that has logged in.
+    /// The address of the key that the client has logged in with.
     pub(crate) viewer: Option<Address>,
     pub(crate) payer: Payer,
     /// When the client stops waiting. Subscriptions and background tasks have no deadline.
@@ -40,18 +41,19 @@ pub(crate) fn payer() -> Payer {
     CONTEXT.try_with(|context| context.payer.clone()).unwrap_or_default()
 }
 
-/// The deadline of the running request. Work without one gets that of a request which begins now.
+/// Returns the deadline of the running request. Work without a deadline gets the default timeout,
+/// counted from now.
 pub(crate) fn deadline() -> Instant {
     let deadline = CONTEXT.try_with(|context| context.deadline).ok().flatten();
     deadline.unwrap_or_else(|| after(Duration::from_millis(TIMEOUT_MS_DEFAULT.into())))
 }
 
-/// Runs a request that has its own timeout.
+/// Runs `work` in the current context, but with a new deadline `timeout` from now.
 pub(crate) fn within<F: Future>(timeout: Duration, work: F) -> impl Future<Output = F::Output> {
     Context { viewer: viewer(), payer: payer(), deadline: Some(after(timeout)) }.scope(work)
 }
 
-/// The instant after `wait`.
+/// Returns the instant that is `wait` from now.
 pub(crate) fn after(wait: Duration) -> Instant {
     let now = Instant::now();
     // The sum overflows only after centuries.

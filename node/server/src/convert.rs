@@ -1,4 +1,4 @@
-//! Converts types of the core to those of the interface.
+//! Converts the core's types to the types of the JSON-RPC interface.
 
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{self, WaitFor};
@@ -10,7 +10,7 @@ use smt_types::address::Hrp;
 use smt_types::header::CertifiedHeader;
 use smt_types::{Address, Canonical, Digest, SignedPayment};
 
-/// The stage to wait for.
+/// Converts a request's `wait` parameter to the stage that the payment must reach.
 #[must_use]
 pub(crate) fn stage_of(wait: WaitFor) -> Stage {
     match wait {
@@ -44,7 +44,8 @@ pub(crate) fn reject(reject: &Reject) -> RpcError {
         Reject::WrongShard { .. } => RpcError::new(ErrorKind::Internal, text),
         Reject::Form(error) => (*error).into(),
         Reject::UnknownAccount => RpcError::new(ErrorKind::UnknownAccount, text),
-        // What used the seq is not known here: it may have been this payment.
+        // We do not know here which payment used the seq. It may have been this very payment, so do
+        // not report a conflict.
         Reject::SeqTooLow { next, .. } => {
             RpcError::new(ErrorKind::Pruned, text).with("next_seq", next)
         }

@@ -1,28 +1,29 @@
-//! What a node does about `smt_faucet`.
+//! The faucet, which pays coins to clients that call `smt_faucet`. There are two kinds:
 //!
 //! | faucet | pays from | limits |
 //! | --- | --- | --- |
-//! | [`Purse::development`] | the replica's account, whose key anybody can derive | only the amount of one payment |
-//! | [`Purse::open`] | an account with a secret key | for each client and day, and for each day; they survive a restart |
+//! | development, [`Purse::development`] | the replica's account, whose key anybody can derive | only the amount of one payment |
+//! | limited, [`Purse::open`] | an account with a secret key | daily limits per client and in total, which survive a restart |
 //!
-//! A faucet signs one payment for a request, and enters it in its [`book`] before it leaves the
-//! node. It submits that payment until its seq is used. After signing, it returns no error that
-//! invites the client to ask again.
+//! A faucet's [`book`] records what it has paid today and which payments are pending. The faucet
+//! signs one payment per request, and enters it in the book before it leaves the node. It resubmits
+//! that payment until its seq is used. After signing, it never returns a retryable error, because a
+//! retry would request a second payment.
 //!
 //! A limited faucet runs on a node of its account's shard, usually a follower. So its seq, its
-//! balance and the date come from cuts that the node has verified, and never from an answer of one
-//! replica. Its book is durable, so whatever crashes or lies, it signs no seq twice and pays no
-//! more than its limits. It serves only the node's own clients, because a forwarded call would hide
-//! who is asking.
+//! balance and the date come from cuts that the node has verified, and never from the answer of a
+//! single replica. Its book is durable, so neither a crash nor a Byzantine replica can make it sign
+//! a seq twice or exceed its limits. It serves only the node's own clients, because a forwarded
+//! call would hide the client's address.
 //!
-//! A development faucet needs no file. Only its replica uses the account, and a batch is durable
-//! before it is sent.
+//! A development faucet keeps its book only in memory. Only its own replica pays from the account,
+//! and that replica stores each batch durably before sending it.
 
 mod book;
 pub(crate) mod service;
 
 use crate::lock;
-use book::{Book, Funds, Wish};
+use book::{Book, Claim, Funds};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_base::durable;
 use smt_genesis::shape::{FAUCET_MAX, faucet_default};
@@ -36,28 +37,29 @@ use std::sync::Mutex;
 /// Name of the book's file in the state directory.
 pub const FILE: &str = "faucet.json";
 
-/// Longest file, bytes: several times what the bounds of the book allow.
+/// The maximum size of the book's file, in bytes. It is several times what the book's own bounds
+/// allow.
 const FILE_BYTES_MAX: usize = 8 << 20;
 
 /// A node's faucet.
 pub enum Faucet {
-    /// It has none.
+    /// The node has no faucet.
     None {
         /// The endpoint of the network's faucet, if the operator has named it.
         url: Option<String>,
     },
-    /// It pays from this purse.
+    /// The node has a faucet, which pays from this purse.
     Paying(Box<Purse>),
 }
 
 /// What a faucet pays, in base units. A day begins at midnight UTC.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Allowance {
-    /// To a client that names no amount.
+    /// The amount paid if the client requests no particular amount.
     pub amount: u64,
-    /// To one client in a day.
+    /// The most that one client receives in a day.
     pub client_daily: u64,
-    /// To all clients in a day.
+    /// The most that all clients together receive in a day.
     pub daily: u64,
 }
 
@@ -79,7 +81,8 @@ pub struct Purse {
     book: Mutex<Book>,
 }
 
-/// The faucet's account in the newest cut, or on a development network as it is now.
+/// The state of the faucet's account: as of the newest cut for a limited faucet, or the current
+/// state for a development faucet.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Cut {
     pub(crate) balance: Amount,
@@ -89,7 +92,8 @@ pub(crate) struct Cut {
 }
 
 impl Purse {
-    /// The faucet of a replica of a development network, with the key of its account.
+    /// Creates the faucet of a replica in a development network. `key` is the key of the replica's
+    /// account.
     #[must_use]
     pub fn development(key: SecretKey, genesis: &Genesis) -> Purse {
         let allowance = Allowance {
@@ -127,7 +131,8 @@ impl Purse {
         self.key.public().address()
     }
 
-    /// Signs a payment if balance and limits allow it, and makes it durable. Blocks.
+    /// Signs a payment if the balance and the limits allow it. A limited faucet writes the payment
+    /// to its book on disk before returning, so this call blocks.
     pub(crate) fn sign(
         &self,
         genesis: &Genesis,
@@ -142,14 +147,14 @@ impl Purse {
             Payment::new(genesis.network, self.key.public(), book.next_seq(), payee, amount);
         payment.check_form(&self.address())?;
         let funds = Funds { balance: cut.balance, fee: genesis.limits.fee() };
-        let wish = Wish { client, amount, time_us: cut.time_us };
+        let claim = Claim { client, amount, time_us: cut.time_us };
         let Some(file) = &self.file else {
             book.check_without_limits(funds, amount)?;
             return Ok(book.add_pending(payment.sign(&self.key)));
         };
-        book.check(&self.allowance, funds, wish)?;
+        book.check(&self.allowance, funds, claim)?;
         let mut next = book.clone();
-        next.count(wish);
+        next.count(claim);
         let signed = next.add_pending(payment.sign(&self.key));
         let bytes = serde_json::to_vec(&next).map_err(io::Error::other);
         if let Err(error) = bytes.and_then(|bytes| durable::replace(file, &bytes)) {
@@ -163,7 +168,8 @@ impl Purse {
         Ok(signed)
     }
 
-    /// The signed payments whose seqs are still unused in a cut with this next seq. May block.
+    /// Drops the payments below `next_seq`, the account's next seq in the newest cut, and returns
+    /// the signed payments that are still pending. This may block while the book is being written.
     pub(crate) fn pending(&self, next_seq: Seq) -> Vec<smt_api::wire::HexBytes> {
         let mut book = lock(&self.book);
         book.settle(next_seq);

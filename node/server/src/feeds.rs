@@ -1,8 +1,12 @@
-//! Tells subscriptions when something has changed, so that none of them polls.
+//! Notifies subscriptions when a shard has changed, so that they need not poll.
 //!
-//! A shard has two feeds: the keys that its log changes, and the [`Activity`] of its payments and
-//! epochs. The local replica publishes both. For another shard, a node keeps one call per feed open
-//! while anybody subscribes, which a replica answers as soon as there is news.
+//! Each shard has two *feeds*. The first lists the keys of the objects' state that each log entry
+//! changes; a *journal* holds these keys for recent entries. The second has the [`Activity`]
+//! counters of the shard's payments and epochs.
+//!
+//! The local replica publishes both feeds for its own shard. For another shard, this node
+//! long-polls. While any client is subscribed, it keeps one call per feed open, and a replica
+//! answers that call as soon as something changes.
 
 use crate::forwarder::{Forwarder, Request};
 use crate::live::wakeups::{Waiter, Wakeups};
@@ -22,8 +26,8 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-/// After this time a replica answers that there is no news, which shows that it is alive and not
-/// behind.
+/// The time after which a replica answers a long poll even though nothing has changed. That answer
+/// confirms that it is alive and not behind.
 const HEARTBEAT: Duration = Duration::from_secs(2);
 
 /// Pause between two calls for changed keys.
@@ -35,7 +39,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// Most keys in one answer.
 const KEYS_MAX: usize = 2_048;
 
-/// The feeds of all shards that anybody follows here.
+/// The feeds of all shards that this node's clients subscribe to.
 pub(crate) struct Feeds {
     node: Node,
     forwarder: Arc<Forwarder>,
@@ -49,8 +53,8 @@ impl Feeds {
         Feeds { node, forwarder, objects, wakeups: Mutex::default(), activities: Mutex::default() }
     }
 
-    /// Waits for a change of `reads`, in the shard of `object`, after the position `since` of its
-    /// log.
+    /// Returns a waiter that wakes when an entry after position `since` in the log of `object`'s
+    /// shard changes any key in `reads`.
     pub(crate) fn await_change(
         self: &Arc<Self>,
         object: &Address,
@@ -64,7 +68,8 @@ impl Feeds {
                 self.node.handle.spawn(self.clone().fetch_changes(shard, wakeups.clone()))
             });
         }
-        // Otherwise changes from before `since` would wake it.
+        // Process the journal's newest changes before adding the waiter. If they were processed
+        // afterwards, changes from before `since` would wake it needlessly.
         if let Ok(journal) = self.journal() {
             wakeups.advance(&journal);
         }
@@ -76,6 +81,7 @@ impl Feeds {
         Ok(self.node.handle.live_objects()?.journal().clone())
     }
 
+    /// Passes the changed keys of this replica's own shard to `wakeups`, until nobody waits.
     async fn relay_changes(self: Arc<Self>, wakeups: Wakeups) {
         while let Some(known) = wakeups.wanted() {
             self.until_beyond(known.end()).await;
@@ -92,6 +98,8 @@ impl Feeds {
         drop(objects.wait_for(|live| live.ran() > position).await);
     }
 
+    /// Long-polls the replicas of `shard` for changed keys and passes them to `wakeups`, until
+    /// nobody waits.
     async fn fetch_changes(self: Arc<Self>, shard: ShardAddress, wakeups: Wakeups) {
         while let Some(mut journal) = wakeups.wanted() {
             match self
@@ -111,7 +119,7 @@ impl Feeds {
         }
     }
 
-    /// Serves the feed of changed keys to another node.
+    /// Serves another node's long poll for the keys that have changed after log position `known`.
     pub(crate) async fn serve_changes(&self, known: u64) -> Result<Changes, RpcError> {
         self.node.check_fresh()?;
         self.objects.until_ran(known).await?;
@@ -126,7 +134,7 @@ impl Feeds {
         Ok(Changes { end: journal.end(), keys })
     }
 
-    /// The activity of a shard from now on.
+    /// Subscribes to the activity of `shard` from now on.
     pub(crate) fn activity(self: &Arc<Self>, shard: ShardAddress) -> Feed {
         if self.node.is_replica_of(shard) {
             return Feed::new(self.node.handle.events.activity());
@@ -139,6 +147,7 @@ impl Feeds {
         Feed::new(feed.subscribe())
     }
 
+    /// Long-polls the replicas of `shard` for its activity, until the last subscriber has left.
     async fn fetch_activity(self: Arc<Self>, shard: ShardAddress) {
         let mut known = None::<Activity>;
         loop {
@@ -150,8 +159,8 @@ impl Feeds {
                     feeds.remove(&shard);
                     return;
                 };
-                // After a failure everything counts as changed, so subscriptions look for
-                // themselves and end if the shard is gone.
+                // After a failed poll, report everything as changed. Subscriptions then query the
+                // shard themselves, and end if it is unreachable.
                 let (payments, headers) = known.zip(found).map_or((true, true), |(old, new)| {
                     (old.payments != new.payments, old.headers != new.headers)
                 });
@@ -162,7 +171,8 @@ impl Feeds {
         }
     }
 
-    /// Serves the feed of activity to another node.
+    /// Serves another node's long poll for activity. Answers once the counters differ from `known`,
+    /// or after the heartbeat interval.
     pub(crate) async fn serve_activity(
         &self,
         known: Option<Activity>,
@@ -186,7 +196,7 @@ impl Feed {
         Feed { news, seen }
     }
 
-    /// Returns when a counter has changed since this last returned.
+    /// Waits until `counter` differs from its value at the previous return of this method.
     pub(crate) async fn changed(&mut self, counter: fn(&Activity) -> u64) -> Result<(), RpcError> {
         let seen = counter(&self.seen);
         self.seen = *self

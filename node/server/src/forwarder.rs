@@ -1,24 +1,27 @@
-//! Forwards calls to replicas.
+//! Forwards calls that this node cannot answer itself to the replicas of a shard.
 //!
-//! A call is handed over, and its answer comes back later ([`link`]). So a call that waits holds
+//! A call is handed to a replica, and its answer arrives later ([`link`]). So a waiting call holds
 //! nothing but memory, which is charged to its client. Each replica gets a call at most once; only
-//! clients repeat requests. The replica that was quickest last time is asked first, and the next
-//! one as well if the answer takes more than a few round trips. All of them share the deadline of
-//! the client's request.
+//! clients retry. The replica that was quickest last time is asked first, and the next one as well
+//! if the answer takes more than a few round trips. All attempts share the deadline of the client's
+//! request.
+//!
+//! A *query* is a call that the replica can answer without waiting. A replica *holds* a call if the
+//! call was sent to it and it has not declined it, so it may have acted on it.
 //!
 //! | module | purpose |
 //! | --- | --- |
 //! | [`link`] | carries calls to one replica, and their answers back |
 //! | [`hedged`] | starts attempts one after another, without waiting long for any |
-//! | [`witnesses`] | weighs the answers of several replicas |
-//! | [`homes`] | knows where to look for an id |
+//! | [`quorum_read`] | combines the answers of several replicas |
+//! | [`homes`] | knows which shards to ask for an id |
 
 mod hedged;
 mod homes;
 mod link;
-mod witnesses;
+mod quorum_read;
 
-pub(crate) use witnesses::Enough;
+pub(crate) use quorum_read::Enough;
 
 use crate::context::{self, after};
 use crate::lock;
@@ -28,6 +31,7 @@ use futures::future::{BoxFuture, join_all};
 use hedged::Hedged;
 use homes::Homes;
 use link::Link;
+use quorum_read::QuorumRead;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use smt_api::error::{ErrorKind, RpcError};
@@ -42,18 +46,17 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
-use witnesses::Witnesses;
 
 /// Time limit for a query. It is shorter than a request's, so that a silent shard leaves time to
 /// ask another one.
 const QUERY: Duration = Duration::from_secs(3);
 
-/// How long after the deadline an answer is awaited. A replica answers at the deadline with the
-/// stage that a payment has reached.
+/// How long to keep waiting for an answer after the deadline. A replica answers right at the
+/// deadline with the stage that a payment has reached, and that answer needs time to arrive.
 const GRACE: Duration = Duration::from_secs(2);
 
-/// With these errors a replica declines a call: it has kept nothing of it, and another replica may
-/// do better.
+/// The errors with which a replica declines a call. The replica has kept nothing of the call, and
+/// another replica may accept it.
 const DECLINED: [ErrorKind; 3] =
     [ErrorKind::Behind, ErrorKind::Overloaded, ErrorKind::ShardUnavailable];
 
@@ -62,33 +65,36 @@ pub(crate) struct Request {
     method: &'static str,
     params: Vec<u8>,
     deadline: Instant,
-    /// A query waits for one of its client's turns.
+    /// Whether the call is a query. A client may have only a few queries running at one replica, so
+    /// a query may have to wait here before it is sent.
     is_query: bool,
-    /// How long a healthy replica may take beyond a few round trips, before the next one is asked.
+    /// The time that a healthy replica may take on top of a few round trips. After that, the next
+    /// replica is asked too.
     expected: Duration,
-    /// The replicas that have been sent the call and have not declined it.
+    /// The number of replicas that have been sent the call and have not declined it.
     holders: AtomicUsize,
 }
 
 impl Request {
-    /// A method of the JSON-RPC interface, as a query.
+    /// Creates a query that calls the JSON-RPC method `M`.
     pub(crate) fn of<M: MethodDef>(params: &M::Params) -> Request {
         Request::query(M::NAME, params)
     }
 
-    /// A call that waits for nothing.
+    /// Creates a query: a call that the replica answers without waiting, and that has a short time
+    /// limit.
     pub(crate) fn query(method: &'static str, params: &impl Serialize) -> Request {
         Request { is_query: true, ..Request::waiting(method, params).within(QUERY) }
     }
 
-    /// A call that may wait until the deadline of the running request.
+    /// Creates a call that may wait at the replica until the deadline of the running request.
     pub(crate) fn waiting(method: &'static str, params: &impl Serialize) -> Request {
-        // Encoding fails only for maps whose keys are no strings, and the replica refuses empty
-        // parameters.
+        // Encoding fails only for maps with non-string keys. The parameters would then be empty,
+        // which the replica refuses.
         Request::new(method, serde_json::to_vec(params).unwrap_or_default())
     }
 
-    /// The same, with parameters that are encoded already.
+    /// Creates a waiting call from parameters that are already encoded.
     pub(crate) fn new(method: &'static str, params: Vec<u8>) -> Request {
         let (deadline, expected) = (context::deadline(), Duration::ZERO);
         Request { method, params, deadline, is_query: false, expected, holders: 0.into() }
@@ -99,7 +105,8 @@ impl Request {
         Request { deadline: context::deadline().min(after(limit)), ..self }
     }
 
-    /// Asks no second replica for so long, because the first one is expected to take that time.
+    /// Sets the time that a replica is expected to take, so that no second replica is asked before
+    /// then.
     pub(crate) fn expecting(self, expected: Duration) -> Request {
         Request { expected, ..self }
     }
@@ -125,7 +132,7 @@ impl Forwarder {
         Forwarder { node, links: Mutex::default(), preferred: Mutex::default(), homes }
     }
 
-    /// Has a replica of `shard` answer a query.
+    /// Forwards a query to `shard`, and returns the first answer of one of its replicas.
     pub(crate) async fn forward<M: MethodDef>(
         &self,
         shard: ShardAddress,
@@ -134,8 +141,8 @@ impl Forwarder {
         self.ask_shard(shard, &Request::of::<M>(params)).await
     }
 
-    /// Returns the first well-formed answer of a replica of `shard`. Several replicas may get the
-    /// call, so that must be harmless.
+    /// Returns the first well-formed answer from a replica of `shard`. Several replicas may receive
+    /// the call, so it must be idempotent.
     pub(crate) async fn ask_shard<R: DeserializeOwned>(
         &self,
         shard: ShardAddress,
@@ -145,9 +152,11 @@ impl Forwarder {
             .await?
     }
 
-    /// The same for a query about the past, of which replicas keep different parts. It asks until a
-    /// reply misses nothing, and otherwise returns the one that reaches furthest back. `missed`
-    /// gives the number of early epochs that a reply leaves out.
+    /// Forwards a query about history. Replicas may have pruned different numbers of old epochs, so
+    /// their replies can differ.
+    ///
+    /// Asks one replica after another until a reply is complete. If none is, returns the reply that
+    /// reaches furthest back. `missed` returns the number of early epochs that a reply leaves out.
     pub(crate) async fn ask_for_longest_past<R: DeserializeOwned>(
         &self,
         shard: ShardAddress,
@@ -168,8 +177,8 @@ impl Forwarder {
             outcomes.last().filter(|outcome| rank(outcome).0 == 0).map(drop)
         };
         let unanswered = self.ask_replicas(shard, request, take).await.err();
-        // A replica that has not answered may keep what the others lack, and then the client should
-        // try again.
+        // Report `not_available` only if all replicas have answered. A silent replica may keep what
+        // the others lack, and then the client should retry.
         let others = self.committee(shard)?.0.saturating_sub(self.node.is_replica_of(shard).into());
         let have_all_answered = outcomes.len() >= others;
         let best = outcomes
@@ -179,8 +188,8 @@ impl Forwarder {
         best.or(unanswered.map(Err)).expect("the search has ended with an answer or with an error")
     }
 
-    /// The same for a call that one replica may refuse while another accepts it. So a refusal
-    /// counts only once all that have the call agree.
+    /// Forwards a call that one replica may refuse while another accepts it. An error for which
+    /// `is_refusal` holds is returned only once every replica that holds the call has refused it.
     pub(crate) async fn offer<R: DeserializeOwned>(
         &self,
         shard: ShardAddress,
@@ -204,27 +213,27 @@ impl Forwarder {
         params: &M::Params,
         check: impl Fn(M::Reply) -> Option<T>,
     ) -> Result<T, RpcError> {
-        self.ask_witnesses(shard, &Request::of::<M>(params), Enough::Any, check).await?.best(|_| 0)
+        self.quorum_read(shard, &Request::of::<M>(params), Enough::Any, check).await?.best(|_| 0)
     }
 
-    /// Asks the replicas of `shard` until `enough` answers have passed `check`, or an honest one
-    /// must be among those that refuse.
-    pub(crate) async fn ask_witnesses<R: DeserializeOwned, T>(
+    /// Asks the replicas of `shard` until `enough` answers have passed `check`, or until so many
+    /// have returned the same error that one of them must be honest.
+    pub(crate) async fn quorum_read<R: DeserializeOwned, T>(
         &self,
         shard: ShardAddress,
         request: &Request,
         enough: Enough,
         check: impl Fn(R) -> Option<T>,
-    ) -> Result<Witnesses<T>, RpcError> {
-        let mut witnesses = Witnesses::new(enough, self.committee(shard)?.1);
-        let take = |answer: &Answer| witnesses.add(answer.decode().map(&check)).then_some(());
+    ) -> Result<QuorumRead<T>, RpcError> {
+        let mut read = QuorumRead::new(enough, self.committee(shard)?.1);
+        let take = |answer: &Answer| read.add(answer.decode().map(&check)).then_some(());
         if let Err(unanswered) = self.ask_replicas(shard, request, take).await {
-            witnesses.add(Err(unanswered));
+            read.add(Err(unanswered));
         }
-        Ok(witnesses)
+        Ok(read)
     }
 
-    /// Asks one replica, and waits for no answer beyond the request's time limit.
+    /// Asks one replica, and stops waiting at the request's deadline.
     pub(crate) async fn ask_replica<R: DeserializeOwned>(
         &self,
         node: NodeId,
@@ -233,7 +242,8 @@ impl Forwarder {
         self.send(node, request, Duration::ZERO).await?.decode()
     }
 
-    /// The same, but also waits for an answer that the replica sends at the time limit.
+    /// Asks one replica, and waits a grace period beyond the deadline, so that an answer sent right
+    /// at the deadline still arrives.
     pub(crate) async fn ask_patiently<R: DeserializeOwned>(
         &self,
         node: NodeId,
@@ -245,16 +255,17 @@ impl Forwarder {
     /// Asks the shards that may know an id, `likely` first, until one succeeds.
     ///
     /// # Errors
-    /// Those of all shards.
+    /// No shard succeeds. The error of each shard is returned.
     pub(crate) async fn search<'a, T>(
         &self,
         likely: Option<ShardAddress>,
         ask: impl Fn(ShardAddress) -> BoxFuture<'a, Result<T, RpcError>>,
     ) -> Result<T, Vec<RpcError>> {
         let mut errors = Vec::new();
-        for (shards, is_distant) in self.homes.in_turn(likely).into_iter().zip([false, true]) {
+        for (shards, is_distant) in self.homes.search_order(likely).into_iter().zip([false, true]) {
             if is_distant {
-                // Dialled one after another, the dead ones would outlast the request.
+                // Dial all distant shards at once. If they were dialled one after another, waiting
+                // for unreachable shards would use up the request's time.
                 self.reach_all(&shards).await;
             }
             let mut attempts =
@@ -274,8 +285,9 @@ impl Forwarder {
         join_all(shards.iter().map(|shard| self.node.handle.visits.reach(*shard))).await;
     }
 
-    /// Passes at most one answer of each replica to `take`, until that returns something. Replicas
-    /// that are behind are the last resort, because what they have may be true and still old.
+    /// Asks the replicas of `shard`, and passes each one's answer to `take` until that returns
+    /// `Some`. Answers from replicas that are behind are passed last, because they may be valid but
+    /// outdated.
     async fn ask_replicas<T>(
         &self,
         shard: ShardAddress,
@@ -307,8 +319,9 @@ impl Forwarder {
         old.iter().find_map(take).ok_or_else(|| unanswered(shard, request, errors))
     }
 
-    /// Hands a call to a replica, and waits for the answer until `grace` after the call's deadline.
-    /// A replica that declines the call has not answered.
+    /// Sends a call to one replica, and waits for the answer until `grace` after the call's
+    /// deadline. If the replica declines the call, its error is returned as `Err`, like a missing
+    /// answer.
     async fn send(
         &self,
         node: NodeId,
@@ -341,6 +354,8 @@ impl Forwarder {
         Ok(answer)
     }
 
+    /// Returns the link to `peer`, opening it if necessary. Before opening a link, it drops those
+    /// to peers that are no longer connected.
     fn link(&self, peer: PeerId) -> Arc<Link> {
         let mut links = lock(&self.links);
         if !links.contains_key(&peer) {
@@ -349,8 +364,8 @@ impl Forwarder {
         links.entry(peer).or_insert_with(|| Arc::new(Link::open(&self.node.handle, peer))).clone()
     }
 
-    /// The size of a shard's committee, and the number of its replicas among which one must be
-    /// honest and alive.
+    /// Returns the size n of a shard's committee, and n − quorum + 1. Any set of that many replicas
+    /// includes one that is honest and running.
     fn committee(&self, shard: ShardAddress) -> Result<(usize, usize), RpcError> {
         let unknown =
             || RpcError::new(ErrorKind::UnknownShard, format!("there is no shard {shard}"));
@@ -368,8 +383,8 @@ impl Forwarder {
 
 /// The error for a call that no replica has answered.
 fn unanswered(shard: ShardAddress, request: &Request, mut errors: Vec<RpcError>) -> RpcError {
-    // These errors promise that nothing was kept, so they are passed on only if no replica may have
-    // the call.
+    // These errors promise the client that the call had no effect, so pass them on only if no
+    // replica holds the call.
     let is_refusal =
         |error: &RpcError| matches!(error.kind, ErrorKind::Overloaded | ErrorKind::RateLimited);
     if let Some(at) = errors.iter().position(is_refusal).filter(|_| request.holders() == 0) {
@@ -384,12 +399,14 @@ fn unanswered(shard: ShardAddress, request: &Request, mut errors: Vec<RpcError>)
     )
 }
 
-/// Each replica of a committee once. Nodes begin at their own index, which spreads the load.
+/// Returns each replica of a committee once, beginning with `first`. Until a node knows the
+/// quickest replica, it passes its own index as `first`, so different nodes ask different replicas.
 fn asking_order(first: ReplicaIndex, size: usize) -> impl Iterator<Item = ReplicaIndex> {
     (0..=u8::MAX).take(size).cycle().skip(first.0.into()).take(size).map(ReplicaIndex)
 }
 
-/// The same nodes or shards, from a random one on, so that no node is always the first to be asked.
+/// Rotates a list of nodes or shards to a random start, so that no node is always the first to be
+/// asked.
 pub(crate) fn shuffled<T>(mut nodes: Vec<T>) -> impl Iterator<Item = T> {
     let draw =
         getrandom::u32().ok().and_then(|draw| usize::try_from(draw).ok()).unwrap_or_default();

@@ -1,19 +1,21 @@
 //! Decides whether this node's state is recent enough to serve. Reads, subscriptions and `/readyz`
 //! all use this rule.
 //!
-//! A shard makes a cut every epoch, so the age of the newest cut that a node has executed tells how
-//! much it may have missed. Each way to measure that age can come out too low, so the highest
-//! counts:
+//! A shard makes a cut every epoch, so the age of the newest cut that a node has executed indicates
+//! how much it may have missed. There are three ways to measure that age. Each can underestimate
+//! it, so the highest counts:
 //!
 //! | measure | too low if |
 //! | --- | --- |
 //! | time since the cut was executed here, by the monotonic clock | the node replays old cuts |
-//! | time since the cut's stamp, by the median of the peers' clocks | that median is slow or not known yet, or stamps run ahead |
-//! | length of the later epochs that a quorum has certified | nobody has sent their headers |
+//! | time since the cut's timestamp, by the median of the peers' clocks | that median is slow or not known yet, or timestamps run ahead |
+//! | number of later epochs known to be certified, times the length of an epoch | no peer has sent us their headers |
 //!
-//! Only the stamp can make a cut look too old: if this clock is fast, until it has been compared
-//! with the peers'. After a start, a node also needs a cut that was made since, because its store
-//! may be of any age.
+//! Only the second measure can overestimate the age. That happens if this node's clock is fast and
+//! has not yet been compared with the peers' clocks.
+//!
+//! A node that has just started may have a store of any age. So it counts as behind until it has
+//! executed a cut that was made after its start.
 
 use smt_api::methods::{CUT_AGE_EPOCHS, CUT_AGE_SECONDS};
 use smt_replica::gauges::Pulse;
@@ -29,13 +31,14 @@ pub(crate) enum Behind {
     NoCuts { seconds: u64 },
 }
 
-/// The highest age of a recent cut, in microseconds.
+/// Returns the maximum age at which a cut still counts as recent, in microseconds.
 pub(crate) fn age_max_us(epoch_us: u64) -> u64 {
     epoch_us.saturating_mul(CUT_AGE_EPOCHS).max(CUT_AGE_SECONDS.saturating_mul(1_000_000))
 }
 
 impl Behind {
-    /// `now_us`: the time by the peers' clocks, as far as it is known.
+    /// Returns why the node is behind, or `None` if its state is recent. `now_us` is the current
+    /// time by the peers' clocks, as far as they are known.
     pub(crate) fn judge(pulse: &Pulse, now_us: u64, epoch_us: u64) -> Option<Behind> {
         let age_max_us = age_max_us(epoch_us);
         let stamp_age_us = now_us.saturating_sub(pulse.cut_us);

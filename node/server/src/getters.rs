@@ -1,10 +1,18 @@
-//! The threads that run getters, trials, replays and scans of the log for clients.
+//! A thread pool for the expensive reads that clients request:
 //!
-//! A getter may run for 50 ms and take 128 MiB, so the process has a fixed number of threads for
-//! them, with a low priority. Objects share the threads by the time that their calls have taken
-//! (start-time fair queueing). So a cheap getter does not wait for the queue of an expensive one.
-//! Trials take turns by client instead, so that a flood of them does not delay the other callers of
-//! its object.
+//! - A *getter* is a read-only function of an object's program.
+//! - A *trial* runs an operation without keeping its effects.
+//! - A *replay* runs a past operation again.
+//! - A *scan* searches the shard's log.
+//!
+//! A getter may run for 50 ms and use 128 MiB, so the process has a fixed number of low-priority
+//! threads for this work.
+//!
+//! Calls wait in *lines*, for example one for each object. Each line has a *virtual time*, which
+//! grows by the running time of its calls. The line with the lowest virtual time is served next
+//! (start-time fair queueing). So a cheap getter does not wait behind all the calls of an expensive
+//! one. Trials have a line per client instead, so that a flood of them does not delay the other
+//! callers of their object.
 
 use crate::clients::{Party, Payer};
 use crate::context;
@@ -17,32 +25,36 @@ use std::sync::{Condvar, LazyLock, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use tokio::sync::oneshot;
 
-/// Most calls that wait. A watch whose call is dropped tries again.
+/// The maximum number of waiting calls in all lines together. Beyond it, calls are dropped. A
+/// subscription whose getter call is dropped retries the call.
 const WAITING_MAX: usize = 8_192;
 
-/// A call that waits. Answers how long it has run.
+/// A waiting call. Running it returns the time that it took.
 type Job = Box<dyn FnOnce() -> Duration + Send>;
 
-/// Whose line a call joins.
+/// Identifies the line in which a call waits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Turn {
     /// The getters of an object.
     Getters(Address),
-    /// The search for an object's operations or scheduled calls. The first reads those of all
-    /// objects, so it must not delay its getters.
+    /// Searches for an object's operations or scheduled calls. A search for operations reads those
+    /// of all objects, so it must not delay the object's getters.
     Scans(Address),
-    /// A look-up by ordinal reads a whole entry of the log, and knows its object only then.
+    /// Look-ups by ordinal. They share one line, because the object is known only after a whole
+    /// entry of the log has been read.
     Ordinals,
-    /// A replay runs the calls of all objects before it, so all replays share a line.
+    /// Replays. They share one line, because a replay also runs the preceding calls of all other
+    /// objects.
     Replays,
-    /// A history receipt may read a whole epoch.
+    /// History receipts, each of which may read a whole epoch.
     Receipts,
-    /// A query of the archive reads and verifies whole epochs.
+    /// Queries of the archive, which read and verify whole epochs.
     Archive,
-    /// Indexers read epoch after epoch, and must not delay the other queries of the archive.
+    /// Reads of whole epochs. Indexers request one after another, and must not delay the other
+    /// queries of the archive.
     Epochs,
-    /// The simulations and guests' trials of a client, or of all clients of a node that forwards
-    /// them.
+    /// The trials of one client: the simulations that it requests, and the trial runs of operations
+    /// that it submits as a guest. All clients of a forwarding node share one such line.
     Trials(Party),
 }
 
@@ -56,10 +68,11 @@ impl Turn {
 /// The calls of one [`Turn`].
 #[derive(Default)]
 struct Line {
-    /// In the order of their ranks, and then of their arrival.
+    /// The waiting calls, ordered by rank (lowest first) and then by arrival.
     jobs: VecDeque<(u32, Job)>,
     running: usize,
-    /// Its position in virtual time: where it entered, plus the time that its calls have taken.
+    /// The line's virtual time. It grows by the running time of each call. When a call is added, it
+    /// is raised to at least `Queue::now`, so that a line cannot save up time while it is idle.
     served: Duration,
 }
 
@@ -68,12 +81,13 @@ struct Line {
 struct Queue {
     lines: BTreeMap<Turn, Line>,
     waiting: usize,
-    /// The position of the line that was served last.
+    /// The highest virtual time at which any line has been served. New lines start from this value.
     now: Duration,
 }
 
 impl Queue {
-    /// Adds a call. If too many wait, the last of the longest line is dropped.
+    /// Adds a call to its line. If too many calls are waiting, the last call of the longest line is
+    /// dropped.
     fn push(&mut self, turn: Turn, rank: u32, job: Job) {
         let line = self.lines.entry(turn).or_default();
         line.served = line.served.max(self.now);
@@ -87,9 +101,11 @@ impl Queue {
         }
     }
 
-    /// The next call. An object runs at most `running_max` at once.
+    /// Takes the next call from the line with the lowest virtual time. Lines that already run
+    /// `running_max` calls are skipped.
     fn pop(&mut self, running_max: usize) -> Option<(Turn, Job)> {
-        // An idle line is kept while it is ahead, or a pause would wipe out its debt.
+        // Remove idle lines, but keep those whose virtual time is still above `now`. Otherwise a
+        // line could erase the time that it has used by pausing briefly.
         let (now, is_crowded) = (self.now, self.lines.len() > WAITING_MAX.saturating_mul(2));
         self.lines.retain(|_, line| {
             !line.jobs.is_empty() || line.running > 0 || (line.served > now && !is_crowded)
@@ -99,7 +115,8 @@ impl Queue {
             .iter_mut()
             .filter(|(_, line)| !line.jobs.is_empty() && line.running < running_max);
         let Some((turn, line)) = ready.min_by_key(|(_, line)| line.served) else {
-            // Nobody has had to wait for them.
+            // This thread has nothing to run, so the lines are not competing for threads. Their
+            // past usage matters only under competition, so forget the idle lines.
             self.lines.retain(|_, line| line.running > 0);
             return None;
         };
@@ -117,30 +134,31 @@ impl Queue {
 }
 
 #[derive(Default)]
-struct Pool {
+struct ThreadPool {
     queue: Mutex<Queue>,
     has_work: Condvar,
 }
 
-/// One pool for all replicas of the process. It starts with the first call.
-static POOL: LazyLock<Pool> = LazyLock::new(|| {
+/// The thread pool, shared by all replicas of the process. Its threads start with the first call.
+static THREAD_POOL: LazyLock<ThreadPool> = LazyLock::new(|| {
     let threads = half_of_cores().clamp(2, 4);
     for _ in 0..threads {
-        // One thread is always left for other objects.
-        let work = move || POOL.work(threads.saturating_sub(1));
+        // One line may use all threads but one, so that a thread is always left for other objects.
+        let work = move || THREAD_POOL.work(threads.saturating_sub(1));
         if let Err(error) =
             std::thread::Builder::new().name("getters".into()).stack_size(STACK_BYTES).spawn(work)
         {
             tracing::error!(%error, "cannot start a thread for getters");
         }
     }
-    Pool::default()
+    ThreadPool::default()
 });
 
-/// A chain of calls between objects nests on the stack.
+/// The stack size of a getter thread, in bytes. It is large because calls between objects nest on
+/// the stack.
 const STACK_BYTES: usize = 8 << 20;
 
-impl Pool {
+impl ThreadPool {
     fn lock(&self) -> MutexGuard<'_, Queue> {
         crate::lock(&self.queue)
     }
@@ -161,8 +179,8 @@ impl Pool {
     }
 }
 
-/// Runs `work` in the pool, in its turn, and charges its time. It does not run if the future is
-/// dropped before.
+/// Queues `work` in the line `turn`, runs it on a getter thread, and charges its time to the payer
+/// of the running request. The work is skipped if the future is dropped before it starts.
 ///
 /// # Errors
 /// `overloaded` if too many calls wait; `rate_limited` if the payer's earlier calls have taken too
@@ -172,7 +190,8 @@ pub(crate) async fn run<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, RpcError> {
     let (payer, (reply, answer)) = (context::payer(), oneshot::channel());
-    // A node's clients share its line, so those that have little under way go first.
+    // All clients of a forwarding node share one line for trials, so serve those with the least
+    // work in progress first.
     let rank =
         if let (Turn::Trials(_), Payer::Peer(remote)) = (turn, &payer) { remote.load } else { 0 };
     let job = move || {
@@ -185,8 +204,8 @@ pub(crate) async fn run<T: Send + 'static>(
         );
         began.elapsed()
     };
-    POOL.lock().push(turn, rank, Box::new(job));
-    POOL.has_work.notify_one();
+    THREAD_POOL.lock().push(turn, rank, Box::new(job));
+    THREAD_POOL.has_work.notify_one();
     let Ok(result) = answer.await else {
         let text = format!(
             "{WAITING_MAX} reads wait at this node, most of them for this object or client: try \
@@ -199,7 +218,7 @@ pub(crate) async fn run<T: Send + 'static>(
 
 /// The number of calls that wait.
 pub(crate) fn waiting() -> usize {
-    POOL.lock().waiting
+    THREAD_POOL.lock().waiting
 }
 
 #[cfg(test)]

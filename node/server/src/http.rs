@@ -1,23 +1,24 @@
-//! JSON-RPC 2.0 over HTTP and WebSocket.
+//! Serves JSON-RPC 2.0 over HTTP and WebSocket.
 //!
 //! We have our own dispatcher because of one guarantee that libraries do not give: *every* error is
-//! a JSON-RPC error with our stable `data.kind` and `data.retryable`, even for an invalid or too
-//! long body, a too large batch, a call above the rate limit, or a connection too many. With a
-//! library, the glue code would be as long.
+//! a JSON-RPC error with our stable `data.kind` and `data.retryable`. That includes an invalid or
+//! oversized body, an oversized batch, a call above the rate limit, and a connection above the
+//! limit. With a library, the glue code would be just as long.
 //!
 //! | module | purpose |
 //! | --- | --- |
 //! | [`server`], [`socket`], `frames` | HTTP and WebSocket |
-//! | `proxies`, [`origin`], `stall` | identify clients and their web pages; disconnect those that do not read |
+//! | `proxies`, [`origin`], `stall` | identify clients and their web pages; disconnect clients that do not read |
 //! | `request`, [`dispatch`], `subscriptions` | parse a request and pass its calls to the back end |
 //! | `login`, `wills` | verify a call's login; keep the operations to submit when a WebSocket ends |
 //! | `pages` | serves the explorer |
 //! | `threads` | the runtime that serves clients |
-//! | `untrusted` | the entry for fuzzing |
+//! | `untrusted` | the entry point for fuzzing |
 //!
-//! The checks of a request, in this order: connection limit, `Host`, `Origin`, length, JSON, batch
-//! length, memory; then for each call: envelope, method, rate (each call costs, so that a batch
-//! does not bypass the limit), login, parameters, back end, length of the reply.
+//! A request is checked in this order: connection limit, `Host`, `Origin`, length, JSON, batch
+//! length, memory. Then each call is checked: envelope, method, rate limit, login, parameters, back
+//! end, length of the reply. Each call is charged separately, so that a batch cannot bypass the
+//! rate limit.
 
 pub mod dispatch;
 mod frames;

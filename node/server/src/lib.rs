@@ -17,6 +17,9 @@
 //! | `router` | decides which node and which service answers a request |
 //! | `subscriptions`, `peers` | serve subscriptions, and the requests of other nodes |
 //! | `backend`, [`member`] | put it all together; start and stop store, replica, swarm and endpoint |
+//!
+//! A release optimises the commands only lightly, and generic and `async` functions are compiled in
+//! the crate that calls them. So this crate's entry points must be neither.
 #![cfg_attr(
     test,
     allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")
@@ -42,6 +45,7 @@ mod peers;
 mod proofs;
 mod queue;
 mod router;
+mod signing;
 mod status;
 mod subscriptions;
 pub mod tasks;

@@ -1,12 +1,15 @@
-//! The tables behind live queries. They know neither the replica nor the network;
-//! [`objects`](crate::objects) and [`subscriptions`](crate::subscriptions) feed them.
+//! The data structures behind *live queries*: subscriptions that rerun an object's getter whenever
+//! a key that it has read changes.
+//!
+//! These tables depend on neither the replica nor the network. [`objects`](crate::objects) and
+//! [`subscriptions`](crate::subscriptions) drive them.
 //!
 //! | module | purpose |
 //! | --- | --- |
 //! | [`cache`] | recent answers of getters, for reads and watches alike |
 //! | [`watches`] | the watchers of each getter and its arguments |
 //! | [`groups`] | each connection's subscriptions to one object |
-//! | [`wakeups`] | who waits for a change of which keys |
+//! | [`wakeups`] | which task waits for a change of which keys |
 
 pub(crate) mod cache;
 pub(crate) mod groups;
@@ -21,13 +24,13 @@ pub(crate) struct Query {
     pub(crate) object: Address,
     pub(crate) method: u32,
     pub(crate) arguments: Vec<u8>,
-    /// Who has logged in.
+    /// The address that the client has logged in with, if any.
     pub(crate) caller: Option<Address>,
 }
 
 impl Query {
-    /// The same call without a login. Its answer holds for all callers, unless the getter has asked
-    /// who calls.
+    /// Returns the same call without a login. Its answer is valid for all callers, unless the
+    /// getter has read the caller's address.
     pub(crate) fn anonymous(&self) -> Query {
         Query { arguments: self.arguments.clone(), caller: None, ..*self }
     }

@@ -1,11 +1,11 @@
-//! One replica or follower in this process: its store, core, swarm and endpoint.
+//! A *member* is one replica or follower in this process, with its store, core, swarm and endpoint.
 //!
-//! [`start::open`] opens the store before any port is used. [`Member::start`]
-//! starts the rest, and [`Member::stop`] stops everything in an order that loses nothing.
+//! [`start::open`] opens the store before any port is used. [`Member::start`] starts the rest, and
+//! [`Member::stop`] stops everything in an order that loses nothing.
 //!
-//! Both return boxed futures. An `async fn` or a generic function is compiled in the crate that
-//! calls it, together with the tasks that it spawns, and the commands are compiled without
-//! optimisation.
+//! The two methods return boxed futures, so that their code is compiled in this crate. An
+//! `async fn` or a generic function is compiled in the crate that calls it, together with the tasks
+//! that it spawns, and the crate of the commands is compiled without optimisation.
 
 use crate::backend::Services;
 use crate::faucet::Faucet;
@@ -33,7 +33,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// Time for requests in progress when the member stops.
+/// How long running requests may take to finish when the member stops.
 const LAST_REQUESTS: Duration = Duration::from_millis(500);
 
 /// Longest wait for tasks that still use the store of a stopped member.
@@ -62,13 +62,13 @@ pub enum MemberError {
     Serve(SocketAddr, #[source] std::io::Error),
 }
 
-/// What the endpoint needs.
+/// The configuration of a member's endpoint.
 pub struct Front {
-    /// The port.
+    /// The open port to serve on.
     pub listener: Listener,
-    /// Limits.
+    /// The endpoint's limits.
     pub config: RpcConfig,
-    /// Its faucet.
+    /// The faucet that the endpoint offers.
     pub faucet: Faucet,
 }
 
@@ -76,8 +76,8 @@ pub struct Front {
 pub struct Member {
     handle: Arc<ReplicaHandle>,
     thread: std::thread::JoinHandle<()>,
-    /// Background tasks that use the store: they fold cuts, fetch states, watch disk and clock, and
-    /// delete old epochs.
+    /// The background tasks that use the store. They take part in the global cut, run state sync,
+    /// monitor the disk and the clock, and delete old epochs.
     tasks: Vec<tokio::task::JoinHandle<()>>,
     server: Server,
     router: Arc<Router>,
@@ -125,7 +125,7 @@ impl Member {
         tasks.extend([
             tokio::spawn(router.proof_exchange.clone().keep_up()),
             tokio::spawn(router.faucet.clone().resubmit()),
-            tokio::spawn(subscriptions.clone().announce_behind()),
+            tokio::spawn(subscriptions.clone().end_while_behind()),
             tokio::spawn(disk::run(router.status.disk.clone(), handle.store().dir().to_owned())),
             tokio::spawn(changes::log(router.status.clone())),
             tokio::spawn(prune::run(handle.clone(), retention)),
@@ -136,26 +136,27 @@ impl Member {
         Ok(Member { handle, thread, tasks, server, router })
     }
 
-    /// Lets it act on its operator's approvals until it stops. `candidate`: keys of this node that
-    /// do not have their seat.
+    /// Starts the task that acts on the operator's `approvals` of committee changes. It runs until
+    /// the member stops. If this node is waiting to take over a seat, `candidate` has that seat and
+    /// the node's keys for it.
     pub fn attend(&mut self, approvals: Approvals, candidate: Option<(NodeId, ReplicaSecrets)>) {
         self.tasks
             .push(tokio::spawn(self.router.committee.service.clone().run(approvals, candidate)));
     }
 
-    /// Its replica.
+    /// Returns the handle of the member's replica.
     #[must_use]
     pub fn replica(&self) -> &Arc<ReplicaHandle> {
         &self.handle
     }
 
-    /// Whether it refuses reads because its state may be old.
+    /// Whether the member refuses reads because its state may be outdated.
     #[must_use]
     pub fn is_behind(&self) -> bool {
         self.router.node.behind().is_some()
     }
 
-    /// Whether it is ready, and why not.
+    /// Returns whether the member is ready and, if not, the reasons.
     #[must_use]
     pub fn health(&self) -> Health {
         self.router.status.signs().health()
@@ -198,8 +199,8 @@ impl Member {
     }
 }
 
-/// Closes a store once no task uses it. Left to the last task, that could happen while the process
-/// exits, and RocksDB would abort.
+/// Waits until no task uses the store, and then closes it. If closing were left to the last task,
+/// it could happen while the process exits, and RocksDB would abort.
 async fn close(node: NodeId, store: Arc<Store>) {
     let since = Instant::now();
     while Arc::strong_count(&store) > 1 {

@@ -1,11 +1,11 @@
-//! `GET /metrics`. The endpoint, the book's reference and the test of the dashboard use one table
-//! of metrics.
+//! Serves `GET /metrics`. All metrics are defined in one table, which the endpoint, the book's
+//! reference page and the test of the dashboard share.
 //!
-//! Most values are read from counters that the node's parts keep anyway; only calls and payments by
-//! stage are counted for this alone. Some values need one query to the core's thread. If it does
-//! not answer within a second, they are left out.
+//! Most values are read from counters that the node keeps anyway. Only two things are counted just
+//! for metrics: RPC calls, and the payments that reach each stage. Some values need one query to
+//! the core thread, and are left out if it does not answer within a second.
 
-use crate::status::signing::Signing;
+use crate::signing::Signing;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, MetricEncoder};
 use prometheus_client::metrics::MetricType;
@@ -31,46 +31,47 @@ pub struct CoreSample {
     pub answer_s: f64,
     /// Payments in the gateway's queue.
     pub queued: usize,
-    /// Number of live batches, and of the payments in them.
+    /// The number of batches that are not settled yet, and the number of payments in them.
     pub live: (usize, usize),
-    /// Slots with two known payments.
+    /// The number of slots (a payer and a seq) for which two different payments are known.
     pub contested: usize,
-    /// Kinds of evidence against replicas of the shard.
+    /// The number of kinds of evidence of misbehaviour against replicas of the shard.
     pub convictions: usize,
-    /// Entries of the log of operations that have run; the sequencer's index, and the patience with
-    /// it.
+    /// The state of the log of operations: the number of entries that have run, the sequencer's
+    /// index, and how often the timeout for the sequencer has been doubled.
     pub log: (u64, u8, u8),
     /// Final entries that have not run yet.
     pub backlog: u64,
     /// Payments and messages that wait to be delivered to objects.
     pub arrivals: u64,
-    /// What objects have used since genesis, what their buckets hold now, and the rates of those:
-    /// each as fuel and bytes.
+    /// The shard's budget for objects, as three pairs of fuel and bytes: the total used since
+    /// genesis, the current content of the token buckets, and their refill rates.
     pub budget: [[f64; 2]; 3],
-    /// Bytes that entries in no cut have used.
+    /// The bytes used by log entries that are not in a cut yet.
     pub uncut_bytes: u64,
-    /// Operations in the pool.
+    /// The number of operations in the mempool.
     pub pooled: usize,
     /// First epoch of the committee.
     pub committee_since: u64,
-    /// Each seat that has reported, with the number of changes that it approves.
+    /// For each seat that has sent a report, the number of changes of seats, rules or budgets that
+    /// its newest report approves.
     pub approvals: Vec<(String, usize)>,
     /// Each adjacent shard with a channel, and the number of credits that it has not acknowledged.
     pub outboxes: Vec<(String, u64)>,
 }
 
-/// Another replica.
+/// The measurements of one peer replica.
 #[derive(Clone, Debug, Default)]
 pub struct PeerSample {
-    /// Shard and index, `0.2/1`.
+    /// The peer's shard and index, such as `0.2/1`.
     pub place: String,
     /// Whether it is connected.
     pub connected: bool,
     /// Last measured round trip, seconds.
     pub round_trip_s: Option<f64>,
-    /// Number of messages waiting for it.
+    /// The number of messages waiting to be sent to the peer.
     pub waiting: usize,
-    /// Number of invalid messages from it.
+    /// The number of invalid messages received from the peer.
     pub faults: u64,
 }
 
@@ -81,21 +82,23 @@ pub struct Sample {
     pub health: Option<Health>,
     /// The replica's status.
     pub status: Status,
-    /// The gauges of its core's thread.
+    /// The gauges that the core thread publishes.
     pub pulse: Pulse,
     /// Values of the core's thread, if it has answered.
     pub core: Option<CoreSample>,
-    /// Units of storage that are sold, and the deposit for the next one, on a network with prices.
+    /// The number of storage units sold, and the deposit for the next one. It is `None` on a
+    /// network without prices.
     pub storage: Option<(u32, Option<u64>)>,
     /// Age of the newest cut, seconds.
     pub cut_age_s: f64,
     /// How far the shard's time is ahead of the peers' clocks, seconds.
     pub time_ahead_s: f64,
-    /// Number of reachable replicas of the own committee, including this one, and the quorum.
+    /// The number of reachable replicas in this node's committee, including this one, and the
+    /// quorum size.
     pub committee: (usize, usize),
-    /// When each seat of the own committee has last signed.
+    /// When each seat of this node's committee last signed.
     pub seats: Vec<Signing>,
-    /// The times to `final` of the payments that were submitted here.
+    /// A histogram of how long the payments that were submitted here took to become final.
     pub payment_latencies: Latencies,
     /// The balance of this node's faucet, and what the faucet may pay in a day.
     pub faucet: Option<(u64, u64)>,
@@ -103,14 +106,14 @@ pub struct Sample {
     pub received: u64,
     /// Refused payments by kind of error.
     pub refused: Vec<(&'static str, u64)>,
-    /// Payments not answered by the core yet, and those among them whose signatures are not
-    /// verified yet.
+    /// The number of payments that the core has not answered yet, and how many of them still await
+    /// signature verification.
     pub waiting: (usize, usize),
     /// Getters and replays that wait for a thread.
     pub getters_waiting: usize,
     /// Runs of getters.
     pub getter_runs: usize,
-    /// Look-ups of subscriptions.
+    /// The number of times that subscriptions have checked for news.
     pub subscription_lookups: usize,
     /// Memory held for the calls that other nodes have forwarded.
     pub forwarded_bytes: usize,
@@ -120,7 +123,7 @@ pub struct Sample {
     pub store_bytes: Option<u64>,
     /// Used and maximum size of the stores' cache.
     pub cache_bytes: Option<(u64, u64)>,
-    /// First epoch with all its payments.
+    /// The first epoch for which this node still has all payments.
     pub first_epoch: u64,
     /// The last epoch in the archive, and the number of epochs that the node lacks. `None` without
     /// an archive.
@@ -133,17 +136,17 @@ pub struct Sample {
     pub peers: Vec<PeerSample>,
     /// The newest global cut.
     pub cut: Option<Summary>,
-    /// Snapshots heard by gossip, by the level of their triangles.
+    /// The number of snapshots received by gossip, by the level of their triangle.
     pub snapshots: Vec<(String, u64)>,
-    /// Time since the end of the newest round of the hierarchy with a cut, seconds.
+    /// The seconds since the end of the newest round of the hierarchy that produced a cut.
     pub hierarchy_age_s: Option<f64>,
     /// Time since the start of the process, seconds.
     pub uptime_s: f64,
-    /// The process.
+    /// The resource use of the process.
     pub process: Process,
-    /// CPU seconds of each of its threads.
+    /// The CPU seconds of each thread of the process.
     pub threads: Vec<(String, f64)>,
-    /// The endpoint.
+    /// The traffic counters of the endpoint.
     pub traffic: TrafficSample,
 }
 
@@ -163,13 +166,13 @@ type Values = Vec<(String, f64)>;
 
 /// One metric.
 pub struct Metric {
-    /// Its name in a query.
+    /// The metric's name, as used in a Prometheus query.
     pub name: &'static str,
-    /// Its kind.
+    /// The metric's kind.
     pub kind: Kind,
-    /// Name of its label, if it has several values.
+    /// The name of the metric's label, if it has several values.
     pub label: Option<&'static str>,
-    /// What it shows.
+    /// The help text, which describes what the metric measures.
     pub help: &'static str,
     read: Read,
 }
@@ -180,7 +183,7 @@ enum Read {
     Latencies(fn(&Sample) -> Latencies),
 }
 
-/// Exact below 2^53, which no count reaches.
+/// Converts a count to a float. That is exact below 2^53, which no count reaches.
 fn float(count: impl TryInto<u64>) -> f64 {
     count.try_into().unwrap_or(u64::MAX) as f64
 }
@@ -197,7 +200,8 @@ fn count(count: impl TryInto<u64>) -> Values {
     one(float(count))
 }
 
-/// Unknown values are left out: a 0 would be wrong.
+/// Returns the value if it is known. An unknown value is left out, because reporting 0 would be
+/// wrong.
 fn known(value: Option<f64>) -> Values {
     value.map(one).unwrap_or_default()
 }
@@ -210,7 +214,8 @@ fn counts(counts: &[(&'static str, u64)]) -> Values {
     by(counts.iter().map(|(label, count)| (*label, float(*count))))
 }
 
-/// A seat that has not signed since this node's start has been silent at least since then.
+/// Returns the seconds since each seat last signed. For a seat that has not signed since this node
+/// started, the node's uptime serves as a lower bound.
 fn silences(sample: &Sample) -> Values {
     let seconds = |seat: &Signing| float(seat.silent_us.unwrap_or(sample.pulse.uptime_us)) / 1e6;
     sample.seats.iter().map(|seat| (seat.seat.to_string(), seconds(seat))).collect()
@@ -269,130 +274,314 @@ macro_rules! metrics {
 }
 
 metrics! {
-    Gauge "smt_build_info" by "version": "Always 1; the label is the release of `smt-node`", |_| by([(env!("CARGO_PKG_VERSION"), 1.0)]);
-    Gauge "smt_readiness" by "state": "1 for the state that `/readyz` shows, 0 for all others", readiness;
-    Gauge "smt_voting": "1 if this replica votes", |s| one(flag(s.status.voting && s.status.clock.is_confirmed));
-    Gauge "smt_epoch": "Newest epoch that this replica has decided", |s| count(s.status.epoch);
-    Gauge "smt_epochs_behind": "Epochs that the shard has decided, but not this replica",
+    Gauge "smt_build_info" by "version":
+        "Always 1; the label is the release of `smt-node`",
+        |_| by([(env!("CARGO_PKG_VERSION"), 1.0)]);
+    Gauge "smt_readiness" by "state":
+        "1 for the state that `/readyz` shows, 0 for all others",
+        readiness;
+    Gauge "smt_voting":
+        "1 if this replica votes",
+        |s| one(flag(s.status.voting && s.status.clock.is_confirmed));
+    Gauge "smt_epoch":
+        "Newest epoch that this replica has decided",
+        |s| count(s.status.epoch);
+    Gauge "smt_epochs_behind":
+        "Epochs that the shard has decided, but not this replica",
         |s| count(s.pulse.behind);
-    Gauge "smt_held_cut_bytes": "Memory of old trie versions for a cut that other nodes fetch; at most 512 MiB and 384 bytes per account and row",
+    Gauge "smt_held_cut_bytes":
+        "Memory of old trie versions for a cut that other nodes fetch; at most 512 MiB and 384 \
+         bytes per account and row",
         |s| count(s.pulse.held_bytes);
-    Gauge "smt_cut_age_seconds": "Time since this node executed its newest cut, or since its start",
+    Gauge "smt_cut_age_seconds":
+        "Time since this node executed its newest cut, or since its start",
         |s| one(s.cut_age_s);
-    Gauge "smt_committee_reachable": "Connected replicas of the own committee, including this one",
+    Gauge "smt_committee_reachable":
+        "Connected replicas of the own committee, including this one",
         |s| count(s.committee.0);
-    Gauge "smt_committee_signing": "Seats of the own committee that have signed within 10 s, or five epochs if those are longer; absent at a follower", |s| known((!s.seats.is_empty()).then(|| float(s.seats.iter().filter(|seat| seat.signs).count())));
-    Gauge "smt_seat_signs" by "replica": "1 for each of these seats, and 0 for the others", |s| s.seats.iter().map(|seat| (seat.seat.to_string(), flag(seat.signs))).collect();
-    Gauge "smt_seat_silent_seconds" by "replica": "Time since a seat of the own committee has last signed, or since this node's start", silences;
-    Gauge "smt_committee_quorum": "Number of seats that is needed", |s| count(s.committee.1);
-    Gauge "smt_committee_round_trip_seconds": "Time in which the own committee answers, without as many of the slowest replicas as may lie; at most 0.5. Above 0.04, timeouts grow with it",
+    Gauge "smt_committee_signing":
+        "Seats of the own committee that have signed within 10 s, or five epochs if those are \
+         longer; absent at a follower",
+        |s| known((!s.seats.is_empty())
+            .then(|| float(s.seats.iter().filter(|seat| seat.signs).count())));
+    Gauge "smt_seat_signs" by "replica":
+        "1 for each of these seats, and 0 for the others",
+        |s| s.seats.iter().map(|seat| (seat.seat.to_string(), flag(seat.signs))).collect();
+    Gauge "smt_seat_silent_seconds" by "replica":
+        "Time since a seat of the own committee has last signed, or since this node's start",
+        silences;
+    Gauge "smt_committee_quorum":
+        "Number of seats that is needed",
+        |s| count(s.committee.1);
+    Gauge "smt_committee_round_trip_seconds":
+        "Time in which the own committee answers, without as many of the slowest replicas as may \
+         lie; at most 0.5. Above 0.04, timeouts grow with it",
         |s| one(float(s.status.round_trip.as_us()) / 1e6);
-    Gauge "smt_committee_since": "First epoch of the own committee; it changes when a seat gets new keys",
+    Gauge "smt_committee_since":
+        "First epoch of the own committee; it changes when a seat gets new keys",
         |s| of_core(s, |core| float(core.committee_since));
-    Gauge "smt_approvals" by "replica": "Changes of seats, rules or budgets that a replica of the own shard approves in its newest report",
-        |s| by(s.core.iter().flat_map(|core| &core.approvals).map(|(seat, count)| (seat.as_str(), float(*count))));
-    Gauge "smt_convictions": "Kinds of evidence of misbehaviour in the own shard; above 0, a replica has signed conflicting records",
+    Gauge "smt_approvals" by "replica":
+        "Changes of seats, rules or budgets that a replica of the own shard approves in its newest \
+         report",
+        |s| by(s.core.iter().flat_map(|core| &core.approvals)
+            .map(|(seat, count)| (seat.as_str(), float(*count))));
+    Gauge "smt_convictions":
+        "Kinds of evidence of misbehaviour in the own shard; above 0, a replica has signed \
+         conflicting records",
         |s| of_core(s, |core| float(core.convictions));
-    Gauge "smt_global_epoch": "Smallest shard epoch in the newest global cut", |s| known(s.cut.as_ref().map(|cut| float(cut.epoch.0)));
-    Gauge "smt_cut_open_parts": "Shards and triangles in the newest global cut that are silent or whose time is ahead; they stand with their newest known state",
+    Gauge "smt_global_epoch":
+        "Smallest shard epoch in the newest global cut",
+        |s| known(s.cut.as_ref().map(|cut| float(cut.epoch.0)));
+    Gauge "smt_cut_open_parts":
+        "Shards and triangles in the newest global cut that are silent or whose time is ahead; \
+         they stand with their newest known state",
         |s| known(s.cut.as_ref().map(|cut| float(cut.open)));
-    Gauge "smt_supply_units" by "place": "Base units in the newest global cut: `balances` + `in_flight` - `early` never changes",
+    Gauge "smt_supply_units" by "place":
+        "Base units in the newest global cut: `balances` + `in_flight` - `early` never changes",
         supply;
-    Gauge "smt_outbox_credits" by "shard": "Credits for an adjacent shard, also relayed ones, that it has not acknowledged; they pile up while it is down",
-        |s| by(s.core.iter().flat_map(|core| &core.outboxes).map(|(shard, credits)| (shard.as_str(), float(*credits))));
-    Counter "smt_payments_received_total": "Payments of the own shard received at this replica", |s| count(s.received);
-    Counter "smt_payments_refused_total" by "kind": "Refused payments, by kind of error", |s| counts(&s.refused);
-    Counter "smt_payments_total" by "stage": "Payments that have reached a stage at this replica", stages;
-    Histogram "smt_payment_final_seconds": "Time from the arrival of a client's payment at this replica until it is final", |s| s.payment_latencies;
-    Gauge "smt_faucet_balance_units": "Base units that this node's faucet has left; absent without a faucet key", |s| known(s.faucet.map(|(balance, _)| float(balance)));
-    Gauge "smt_faucet_daily_units": "The most that this faucet pays in a day", |s| known(s.faucet.map(|(_, daily)| float(daily)));
-    Gauge "smt_payments_waiting": "Payments received, but not answered by the core yet", |s| count(s.waiting.0);
-    Gauge "smt_payments_unchecked": "Waiting payments whose signatures are not verified yet", |s| count(s.waiting.1);
-    Gauge "smt_queue_payments": "Payments waiting for the next batches", |s| of_core(s, |core| float(core.queued));
-    Gauge "smt_live_batches": "Batches of the shard that are not settled yet", |s| of_core(s, |core| float(core.live.0));
-    Gauge "smt_live_payments": "Payments in these batches", |s| of_core(s, |core| float(core.live.1));
-    Gauge "smt_contested_slots": "Slots for which a payer has signed two payments", |s| of_core(s, |core| float(core.contested));
-    Gauge "smt_log_position": "Newest entry of the log of operations on shared objects that this replica has run", |s| of_core(s, |core| float(core.log.0));
-    Gauge "smt_log_backlog": "Final entries that wait for the thread that runs programs. If it stays above 8, this machine is slower than the sequencer's",
+    Gauge "smt_outbox_credits" by "shard":
+        "Credits for an adjacent shard, also relayed ones, that it has not acknowledged; they pile \
+         up while it is down",
+        |s| by(s.core.iter().flat_map(|core| &core.outboxes)
+            .map(|(shard, credits)| (shard.as_str(), float(*credits))));
+    Counter "smt_payments_received_total":
+        "Payments of the own shard received at this replica",
+        |s| count(s.received);
+    Counter "smt_payments_refused_total" by "kind":
+        "Refused payments, by kind of error",
+        |s| counts(&s.refused);
+    Counter "smt_payments_total" by "stage":
+        "Payments that have reached a stage at this replica",
+        stages;
+    Histogram "smt_payment_final_seconds":
+        "Time from the arrival of a client's payment at this replica until it is final",
+        |s| s.payment_latencies;
+    Gauge "smt_faucet_balance_units":
+        "Base units that this node's faucet has left; absent without a faucet key",
+        |s| known(s.faucet.map(|(balance, _)| float(balance)));
+    Gauge "smt_faucet_daily_units":
+        "The most that this faucet pays in a day",
+        |s| known(s.faucet.map(|(_, daily)| float(daily)));
+    Gauge "smt_payments_waiting":
+        "Payments received, but not answered by the core yet",
+        |s| count(s.waiting.0);
+    Gauge "smt_payments_unchecked":
+        "Waiting payments whose signatures are not verified yet",
+        |s| count(s.waiting.1);
+    Gauge "smt_queue_payments":
+        "Payments waiting for the next batches",
+        |s| of_core(s, |core| float(core.queued));
+    Gauge "smt_live_batches":
+        "Batches of the shard that are not settled yet",
+        |s| of_core(s, |core| float(core.live.0));
+    Gauge "smt_live_payments":
+        "Payments in these batches",
+        |s| of_core(s, |core| float(core.live.1));
+    Gauge "smt_contested_slots":
+        "Slots for which a payer has signed two payments",
+        |s| of_core(s, |core| float(core.contested));
+    Gauge "smt_log_position":
+        "Newest entry of the log of operations on shared objects that this replica has run",
+        |s| of_core(s, |core| float(core.log.0));
+    Gauge "smt_log_backlog":
+        "Final entries that wait for the thread that runs programs. If it stays above 8, this \
+         machine is slower than the sequencer's",
         |s| of_core(s, |core| float(core.backlog));
-    Gauge "smt_arrivals_waiting": "Payments and messages that wait to be delivered to objects. Beyond 65,536 they go back to their senders",
+    Gauge "smt_arrivals_waiting":
+        "Payments and messages that wait to be delivered to objects. Beyond 65,536 they go back to \
+         their senders",
         |s| of_core(s, |core| float(core.arrivals));
-    Counter "smt_programs_busy_seconds_total": "Time in which the thread that runs programs has worked; at a rate near 1, operations and cuts wait for it",
+    Counter "smt_programs_busy_seconds_total":
+        "Time in which the thread that runs programs has worked; at a rate near 1, operations and \
+         cuts wait for it",
         |s| one(float(s.pulse.programs_us) / 1e6);
-    Gauge "smt_storage_units": "Units of storage that the shard has sold, out of `units_max` of the genesis; absent without prices",
+    Gauge "smt_storage_units":
+        "Units of storage that the shard has sold, out of `units_max` of the genesis; absent \
+         without prices",
         |s| known(s.storage.map(|(units, _)| f64::from(units)));
-    Gauge "smt_storage_unit_price": "Deposit for the next unit of storage; absent without prices, and when all units are sold",
+    Gauge "smt_storage_unit_price":
+        "Deposit for the next unit of storage; absent without prices, and when all units are sold",
         |s| known(s.storage.and_then(|(_, price)| price).map(float));
-    Gauge "smt_log_sequencer": "Index of the replica that puts operations in order; it changes when that replica has failed", |s| of_core(s, |core| float(core.log.1));
-    Gauge "smt_log_patience": "How often the timeout for the sequencer (250 ms, or six round trips) has been doubled. Above 0, the sequencer was suspected recently",
+    Gauge "smt_log_sequencer":
+        "Index of the replica that puts operations in order; it changes when that replica has \
+         failed",
+        |s| of_core(s, |core| float(core.log.1));
+    Gauge "smt_log_patience":
+        "How often the timeout for the sequencer (250 ms, or six round trips) has been doubled. \
+         Above 0, the sequencer was suspected recently",
         |s| of_core(s, |core| float(core.log.2));
-    Counter "smt_budget_used_total" by "of": "What the shard's objects have used since genesis, of `fuel` and of `bytes`", |s| budget(s, |[used, ..]| used);
-    Gauge "smt_budget_left" by "of": "What the shard's buckets of `fuel` and `bytes` hold; below 0 if a call has overdrawn one. While one stays low, heavy users wait",
+    Counter "smt_budget_used_total" by "of":
+        "What the shard's objects have used since genesis, of `fuel` and of `bytes`",
+        |s| budget(s, |[used, ..]| used);
+    Gauge "smt_budget_left" by "of":
+        "What the shard's buckets of `fuel` and `bytes` hold; below 0 if a call has overdrawn one. \
+         While one stays low, heavy users wait",
         |s| budget(s, |[_, left, _]| left);
-    Gauge "smt_budget_per_second" by "of": "The rates at which these buckets fill, as the genesis or the shard's operators have set them; also the most that they hold", |s| budget(s, |[.., rates]| rates);
-    Counter "smt_gas_spent_total": "Gas that the entries which this node has run since its start have taken from balances; 0 without prices", |s| count(s.pulse.gas);
-    Gauge "smt_log_uncut_bytes": "Bytes used by entries that are in no cut yet; at 128 MiB the log waits for a cut", |s| of_core(s, |core| float(core.uncut_bytes));
-    Gauge "smt_pool_operations": "Operations waiting for an entry of the log; at most 16,384", |s| of_core(s, |core| float(core.pooled));
-    Gauge "smt_core_answer_seconds": "Time in which the core's thread answered this request; above 1 s, this and all values of the core are absent",
+    Gauge "smt_budget_per_second" by "of":
+        "The rates at which these buckets fill, as the genesis or the shard's operators have set \
+         them; also the most that they hold",
+        |s| budget(s, |[.., rates]| rates);
+    Counter "smt_gas_spent_total":
+        "Gas that the entries which this node has run since its start have taken from balances; 0 \
+         without prices",
+        |s| count(s.pulse.gas);
+    Gauge "smt_log_uncut_bytes":
+        "Bytes used by entries that are in no cut yet; at 128 MiB the log waits for a cut",
+        |s| of_core(s, |core| float(core.uncut_bytes));
+    Gauge "smt_pool_operations":
+        "Operations waiting for an entry of the log; at most 16,384",
+        |s| of_core(s, |core| float(core.pooled));
+    Gauge "smt_core_answer_seconds":
+        "Time in which the core's thread answered this request; above 1 s, this and all values of \
+         the core are absent",
         |s| of_core(s, |core| core.answer_s);
-    Counter "smt_store_commits_total" by "durability": "Writes to the store, `synced` and `buffered`",
-        |s| by([("synced", float(s.store.synced_commits)), ("buffered", float(s.store.buffered_commits))]);
-    Histogram "smt_store_sync_seconds": "Time of a synced write to the store. Every vote waits for one", |s| s.store.syncs;
-    Counter "smt_store_written_bytes_total": "Bytes written to the store's log", |s| count(s.store.bytes_written);
-    Gauge "smt_store_bytes": "Size of the store's tables", |s| known(s.store_bytes.map(float));
-    Gauge "smt_store_cache_bytes" by "of": "Memory of the store's cache and write buffers, `used` and `most` (the limit)",
-        |s| by(s.cache_bytes.into_iter().flat_map(|(used, most)| [("used", float(used)), ("most", float(most))]));
-    Gauge "smt_first_epoch": "First epoch with all its payments; 0 if this node has all payments ever made",
+    Counter "smt_store_commits_total" by "durability":
+        "Writes to the store, `synced` and `buffered`",
+        |s| by([
+            ("synced", float(s.store.synced_commits)),
+            ("buffered", float(s.store.buffered_commits)),
+        ]);
+    Histogram "smt_store_sync_seconds":
+        "Time of a synced write to the store. Every vote waits for one",
+        |s| s.store.syncs;
+    Counter "smt_store_written_bytes_total":
+        "Bytes written to the store's log",
+        |s| count(s.store.bytes_written);
+    Gauge "smt_store_bytes":
+        "Size of the store's tables",
+        |s| known(s.store_bytes.map(float));
+    Gauge "smt_store_cache_bytes" by "of":
+        "Memory of the store's cache and write buffers, `used` and `most` (the limit)",
+        |s| by(s.cache_bytes.into_iter()
+            .flat_map(|(used, most)| [("used", float(used)), ("most", float(most))]));
+    Gauge "smt_first_epoch":
+        "First epoch with all its payments; 0 if this node has all payments ever made",
         |s| count(s.first_epoch);
-    Gauge "smt_archive_last_epoch": "Last epoch that is sealed in the node's archive", |s| known(s.archive.map(|(last, _)| float(last)));
-    Gauge "smt_archive_missing_epochs": "Epochs that neither the archive nor the store has. The node is trying to fetch them",
+    Gauge "smt_archive_last_epoch":
+        "Last epoch that is sealed in the node's archive",
+        |s| known(s.archive.map(|(last, _)| float(last)));
+    Gauge "smt_archive_missing_epochs":
+        "Epochs that neither the archive nor the store has. The node is trying to fetch them",
         |s| known(s.archive.map(|(_, missing)| float(missing)));
-    Gauge "smt_disk_free_bytes": "Free disk space for the state directory", |s| known(s.disk_free_bytes.map(float));
-    Gauge "smt_disk_reserve_bytes": "Free disk space below which the node pauses", |s| count(s.status.disk_reserve_bytes);
-    Gauge "smt_peer_connected" by "replica": "1 for each connected replica, 0 for known replicas that are not connected",
+    Gauge "smt_disk_free_bytes":
+        "Free disk space for the state directory",
+        |s| known(s.disk_free_bytes.map(float));
+    Gauge "smt_disk_reserve_bytes":
+        "Free disk space below which the node pauses",
+        |s| count(s.status.disk_reserve_bytes);
+    Gauge "smt_peer_connected" by "replica":
+        "1 for each connected replica, 0 for known replicas that are not connected",
         |s| peers(s, |peer| Some(flag(peer.connected)));
-    Gauge "smt_peer_round_trip_seconds" by "replica": "Last measured round trip", |s| peers(s, |peer| peer.round_trip_s);
-    Gauge "smt_peer_waiting_messages" by "replica": "Messages waiting to be sent", |s| peers(s, |peer| Some(float(peer.waiting)));
-    Counter "smt_peer_faults_total" by "replica": "Invalid messages: malformed, of another network, or with invalid signatures. After 64 the replica is refused for a minute",
+    Gauge "smt_peer_round_trip_seconds" by "replica":
+        "Last measured round trip",
+        |s| peers(s, |peer| peer.round_trip_s);
+    Gauge "smt_peer_waiting_messages" by "replica":
+        "Messages waiting to be sent",
+        |s| peers(s, |peer| Some(float(peer.waiting)));
+    Counter "smt_peer_faults_total" by "replica":
+        "Invalid messages: malformed, of another network, or with invalid signatures. After 64 the \
+         replica is refused for a minute",
         |s| peers(s, |peer| Some(float(peer.faults)));
-    Counter "smt_messages_total" by "direction": "Messages between replicas, `sent` and `received`",
-        |s| by([("sent", float(s.swarm.messages_sent)), ("received", float(s.swarm.messages_received))]);
-    Counter "smt_network_bytes_total" by "direction": "Bytes of all connections with other nodes, `sent` and `received`",
+    Counter "smt_messages_total" by "direction":
+        "Messages between replicas, `sent` and `received`",
+        |s| by([
+            ("sent", float(s.swarm.messages_sent)),
+            ("received", float(s.swarm.messages_received)),
+        ]);
+    Counter "smt_network_bytes_total" by "direction":
+        "Bytes of all connections with other nodes, `sent` and `received`",
         |s| by([("sent", float(s.swarm.bytes_sent)), ("received", float(s.swarm.bytes_received))]);
-    Counter "smt_messages_dropped_total" by "reason": "Messages not sent, because the queue for the peer was full (`overflowed`) or they became stale (`expired`)",
-        |s| by([("overflowed", float(s.swarm.messages_overflowed)), ("expired", float(s.swarm.messages_expired))]);
-    Counter "smt_snapshots_total" by "level": "New snapshots that arrived by gossip, by the level of their triangle; that of single shards is the highest",
+    Counter "smt_messages_dropped_total" by "reason":
+        "Messages not sent, because the queue for the peer was full (`overflowed`) or they became \
+         stale (`expired`)",
+        |s| by([
+            ("overflowed", float(s.swarm.messages_overflowed)),
+            ("expired", float(s.swarm.messages_expired)),
+        ]);
+    Counter "smt_snapshots_total" by "level":
+        "New snapshots that arrived by gossip, by the level of their triangle; that of single \
+         shards is the highest",
         |s| by(s.snapshots.iter().map(|(level, count)| (level.as_str(), float(*count))));
-    Counter "smt_gossip_dropped_total" by "reason": "Headers ignored because this node was overloaded (`ignored`), and own ones that no peer accepted (`unsent`)",
-        |s| by([("ignored", float(s.swarm.gossip_ignored)), ("unsent", float(s.swarm.gossip_unsent))]);
-    Counter "smt_connections_refused_total": "Connections of peers that failed in the handshake", |s| count(s.swarm.hellos_refused);
-    Gauge "smt_hierarchy_age_seconds": "Time since the newest cut of the hierarchy; normally one or two rounds of a second or an epoch", |s| known(s.hierarchy_age_s);
-    Gauge "smt_clock_ahead_seconds": "How far this clock is ahead of the peers' clocks; negative if it is behind", |s| known(s.status.clock.ahead_us.map(|ahead| ahead as f64 / 1e6));
-    Gauge "smt_shard_time_ahead_seconds": "How far the shard's time is ahead of its replicas' clocks, because those were wrong. It falls by half a second each second",
+    Counter "smt_gossip_dropped_total" by "reason":
+        "Headers ignored because this node was overloaded (`ignored`), and own ones that no peer \
+         accepted (`unsent`)",
+        |s| by([
+            ("ignored", float(s.swarm.gossip_ignored)),
+            ("unsent", float(s.swarm.gossip_unsent)),
+        ]);
+    Counter "smt_connections_refused_total":
+        "Connections of peers that failed in the handshake",
+        |s| count(s.swarm.hellos_refused);
+    Gauge "smt_hierarchy_age_seconds":
+        "Time since the newest cut of the hierarchy; normally one or two rounds of a second or an \
+         epoch",
+        |s| known(s.hierarchy_age_s);
+    Gauge "smt_clock_ahead_seconds":
+        "How far this clock is ahead of the peers' clocks; negative if it is behind",
+        |s| known(s.status.clock.ahead_us.map(|ahead| ahead as f64 / 1e6));
+    Gauge "smt_shard_time_ahead_seconds":
+        "How far the shard's time is ahead of its replicas' clocks, because those were wrong. It \
+         falls by half a second each second",
         |s| one(s.time_ahead_s);
-    Gauge "smt_rpc_connections": "Open connections of clients", |s| count(s.traffic.connections);
-    Gauge "smt_rpc_held_bytes": "Memory held for running requests and unsent replies and events; at most `memory_bytes_max`", |s| count(s.traffic.held);
-    Counter "smt_rpc_charged_seconds_total": "CPU time that the rate limit has charged to clients; those on this machine and in `rpc.exempt` are free", |s| one(s.traffic.charged.as_secs_f64());
-    Gauge "smt_forwarded_held_bytes": "Memory held for calls that other nodes have forwarded, and for their answers; at most 288 MiB for replicas and as much for followers",
+    Gauge "smt_rpc_connections":
+        "Open connections of clients",
+        |s| count(s.traffic.connections);
+    Gauge "smt_rpc_held_bytes":
+        "Memory held for running requests and unsent replies and events; at most \
+         `memory_bytes_max`",
+        |s| count(s.traffic.held);
+    Counter "smt_rpc_charged_seconds_total":
+        "CPU time that the rate limit has charged to clients; those on this machine and in \
+         `rpc.exempt` are free",
+        |s| one(s.traffic.charged.as_secs_f64());
+    Gauge "smt_forwarded_held_bytes":
+        "Memory held for calls that other nodes have forwarded, and for their answers; at most 288 \
+         MiB for replicas and as much for followers",
         |s| count(s.forwarded_bytes);
-    Gauge "smt_getters_waiting": "Getters, trials and replays that wait for a thread; at most 8,192", |s| count(s.getters_waiting);
-    Counter "smt_getter_runs_total": "Getters that have run because the cache lacked their answer", |s| count(s.getter_runs);
-    Counter "smt_subscription_lookups_total": "Times that a subscription has looked for a new answer, operation, balance or stage", |s| count(s.subscription_lookups);
-    Counter "smt_rpc_calls_total" by "method": "Calls of clients", |s| counts(&s.traffic.calls);
-    Counter "smt_rpc_errors_total" by "kind": "Calls that failed, by kind of error", |s| counts(&s.traffic.errors);
-    Counter "smt_log_lines_dropped_total": "Lines of the node's log that were dropped because standard error did not take them in time", |_| count(smt_base::logging::dropped());
-    Gauge "smt_uptime_seconds": "Time since the start of the process", |s| one(s.uptime_s);
-    Counter "smt_thread_cpu_seconds_total" by "thread": "User and system time of each thread, such as `core`, `programs` and `index`. Further threads of one name have a number: `rpc`, `rpc-2`. At a rate near 1, that thread limits the node",
+    Gauge "smt_getters_waiting":
+        "Getters, trials and replays that wait for a thread; at most 8,192",
+        |s| count(s.getters_waiting);
+    Counter "smt_getter_runs_total":
+        "Getters that have run because the cache lacked their answer",
+        |s| count(s.getter_runs);
+    Counter "smt_subscription_lookups_total":
+        "Times that a subscription has looked for a new answer, operation, balance or stage",
+        |s| count(s.subscription_lookups);
+    Counter "smt_rpc_calls_total" by "method":
+        "Calls of clients",
+        |s| counts(&s.traffic.calls);
+    Counter "smt_rpc_errors_total" by "kind":
+        "Calls that failed, by kind of error",
+        |s| counts(&s.traffic.errors);
+    Counter "smt_log_lines_dropped_total":
+        "Lines of the node's log that were dropped because standard error did not take them in \
+         time",
+        |_| count(smt_base::stderr::dropped());
+    Gauge "smt_uptime_seconds":
+        "Time since the start of the process",
+        |s| one(s.uptime_s);
+    Counter "smt_thread_cpu_seconds_total" by "thread":
+        "User and system time of each thread, such as `core`, `programs` and `index`. Further \
+         threads of one name have a number: `rpc`, `rpc-2`. At a rate near 1, that thread limits \
+         the node",
         |s| s.threads.clone();
-    Counter "process_cpu_seconds_total": "User and system time of the process", |s| known(s.process.cpu_s);
-    Gauge "process_resident_memory_bytes": "Memory of the process", |s| known(s.process.resident_bytes.map(float));
-    Gauge "process_open_fds": "Open files and sockets", |s| known(s.process.open_fds.map(float));
-    Gauge "process_max_fds": "Limit for open files and sockets", |s| known(s.process.max_fds.map(float));
+    Counter "process_cpu_seconds_total":
+        "User and system time of the process",
+        |s| known(s.process.cpu_s);
+    Gauge "process_resident_memory_bytes":
+        "Memory of the process",
+        |s| known(s.process.resident_bytes.map(float));
+    Gauge "process_open_fds":
+        "Open files and sockets",
+        |s| known(s.process.open_fds.map(float));
+    Gauge "process_max_fds":
+        "Limit for open files and sockets",
+        |s| known(s.process.max_fds.map(float));
 }
 
 impl Metric {
     fn encode(&self, sample: &Sample, encoder: &mut DescriptorEncoder<'_>) -> fmt::Result {
-        // OpenMetrics: the name of a counter's family has no suffix, its values have.
+        // In OpenMetrics, a counter's samples end in `_total`, but the name of its family does not.
         let (family, kind) = match self.kind {
             Kind::Counter => (self.name.trim_end_matches("_total"), MetricType::Counter),
             Kind::Gauge => (self.name, MetricType::Gauge),
@@ -439,7 +628,7 @@ impl Collector for Sample {
     }
 }
 
-/// The reply to a request.
+/// Encodes `sample` as OpenMetrics text, the body of `GET /metrics`.
 #[must_use]
 pub fn text(sample: Sample) -> String {
     let mut registry = Registry::default();

@@ -1,8 +1,10 @@
-//! The replica or follower behind the endpoint, as all services see it. It owns no state of theirs.
+//! Gives all services access to the local replica or follower. It holds none of the services' own
+//! state.
 //!
-//! Old epochs are deleted while queries are answered. So a service compares a result with the first
-//! kept epoch *after* reading it. That epoch is updated before the first row is deleted
-//! ([`smt_consensus::prune`]), so no answer is based on partly deleted data.
+//! Old epochs are pruned concurrently with queries, so a query may read an epoch that is partly
+//! deleted. To detect that, a service reads its data first, and only *afterwards* checks which
+//! epoch is the first that the node keeps. Pruning raises that epoch before it deletes any row
+//! ([`smt_consensus::prune`]), so the check catches every such read.
 
 use crate::context;
 use crate::freshness::Behind;
@@ -28,11 +30,12 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Semaphore;
 
-/// Most questions in the core's queue at once. One payment may wake thousands of subscriptions, and
-/// they must not keep out votes.
+/// The maximum number of client queries in the core's queue. One payment may wake thousands of
+/// subscriptions, and their queries must not crowd out votes.
 const QUESTIONS_MAX: usize = 256;
 
-/// Errors that may only mean that this node has missed something.
+/// The errors that may be wrong if this node is behind, because they could result from something
+/// that it has missed.
 const MAYBE_MISSED: [ErrorKind; 9] = [
     ErrorKind::UnknownAccount,
     ErrorKind::UnknownTransaction,
@@ -62,12 +65,13 @@ impl Node {
         self.handle.node()
     }
 
-    /// The number of trits of a shard's word.
+    /// Returns the level of the network's shards, which is the number of ternary digits in a
+    /// shard's address.
     pub(crate) fn level(&self) -> u8 {
         self.view.genesis.level
     }
 
-    /// Whether this node has the shard's cuts.
+    /// Whether this node belongs to `shard`, as a replica or a follower, and so has its cuts.
     pub(crate) fn is_in(&self, shard: ShardAddress) -> bool {
         shard == self.id().shard
     }
@@ -110,7 +114,8 @@ impl Node {
             .map_or(usize::MAX, |committee| committee.quorum())
     }
 
-    /// The connected replicas of the own committee, including this node if it is one.
+    /// Returns the connected replicas of this node's committee, including this node if it is a
+    /// replica.
     pub(crate) fn connected_replicas(&self) -> BTreeSet<ReplicaIndex> {
         let me = self.handle.node();
         let connected = self.handle.swarm().connected();
@@ -121,8 +126,9 @@ impl Node {
         others.chain((!me.is_follower()).then_some(me.replica)).collect()
     }
 
-    /// Evaluates `ask` at the newest cut and returns the result with that cut's certified header.
-    /// Waits briefly while there is no result, and if the header is being signed.
+    /// Evaluates `ask` at the newest cut, and returns the result with that cut's certified header.
+    /// Retries for about two seconds while `ask` returns `None` or the header is still being
+    /// signed.
     pub(crate) async fn at_certified<T: Send + 'static>(
         &self,
         ask: impl Fn(&Replica<ShardLedger>) -> Option<T> + Clone + Send + 'static,
@@ -158,18 +164,19 @@ impl Node {
         })
     }
 
-    /// The first epoch that is not being deleted.
+    /// Returns the first epoch that pruning has left intact. All earlier epochs are deleted or are
+    /// about to be.
     pub(crate) fn pruned(&self) -> Epoch {
         stored::pruned(&self.committed())
     }
 
-    /// The first epoch from which on the store has no gap.
+    /// Returns the epoch from which the store is complete up to the present.
     pub(crate) fn first_in_store(&self) -> Epoch {
         stored::first_kept(&self.committed())
     }
 
-    /// The first epoch from which on this node has all payments, in its store or its archive; 0 if
-    /// it has all payments ever made.
+    /// Returns the epoch from which this node has all payments, in its store or its archive. It is
+    /// 0 if the node has all payments ever made.
     pub(crate) fn first_kept(&self) -> Epoch {
         self.handle.past.first_complete(self.first_in_store())
     }
@@ -196,7 +203,8 @@ impl Node {
         .await
     }
 
-    /// The receipt of such a record, if it is of the kind that `is_wanted` accepts.
+    /// Returns the history receipt of the archived record with this id, if `is_wanted` accepts the
+    /// record.
     pub(crate) async fn archived_receipt(
         &self,
         id: Digest,
@@ -216,20 +224,21 @@ impl Node {
         }
     }
 
-    /// The time by the peers' clocks, as far as it is known, microseconds.
+    /// Returns the current time in microseconds, corrected by this clock's offset from the peers'
+    /// clocks if that is known.
     pub(crate) fn peers_time_us(&self) -> u64 {
         let ahead_us = self.handle.clock().ahead_us.unwrap_or(0);
         self.view.clock.now().saturating_add_signed(ahead_us.saturating_neg())
     }
 
-    /// The shard's time, microseconds. It never goes back, so it is ahead of the clocks for a while
-    /// after they were set back.
+    /// Returns the shard's time, in microseconds. That time never goes back, so after the clocks
+    /// have been set back it is ahead of them for a while.
     pub(crate) fn shard_time_us(&self) -> u64 {
         self.peers_time_us().max(self.handle.pulse().cut_us)
     }
 
-    /// The time at which a call would run next on `live`, microseconds. The core's next entry is
-    /// never earlier.
+    /// Returns the time, in microseconds, that a call would see if it ran next on the state `live`.
+    /// The next log entry will have at least this time.
     pub(crate) fn time_for_calls_us(&self, live: &LiveObjects) -> u64 {
         self.view.clock.now().max(self.handle.pulse().cut_us).max(live.time_us())
     }
@@ -244,7 +253,7 @@ impl Node {
         is_ahead(self.handle.pulse().cut_us, self.peers_time_us())
     }
 
-    /// Why this node is behind, if it is. Never waits.
+    /// Returns why this node is behind, or `None` if its state is recent. This never blocks.
     pub(crate) fn behind(&self) -> Option<Behind> {
         Behind::judge(
             &self.handle.pulse(),
@@ -253,6 +262,8 @@ impl Node {
         )
     }
 
+    /// Checks that this node's state is recent enough to serve.
+    ///
     /// # Errors
     /// [`ErrorKind::Behind`].
     pub(crate) fn check_fresh(&self) -> Result<(), RpcError> {
@@ -264,8 +275,9 @@ impl Node {
         Err(RpcError::new(ErrorKind::Behind, text))
     }
 
-    /// Replaces an error that an old state may have caused, if this node is behind.
-    pub(crate) fn doubt(&self, error: &mut RpcError) {
+    /// If this node is behind, replaces an error that its outdated state may have caused with the
+    /// error `behind`.
+    pub(crate) fn replace_error_if_behind(&self, error: &mut RpcError) {
         if MAYBE_MISSED.contains(&error.kind)
             && let Err(behind) = self.check_fresh()
         {
@@ -273,8 +285,12 @@ impl Node {
         }
     }
 
-    /// Runs `answer`, which reads the local state, unless this node is too far behind for what the
-    /// method [`Needs`].
+    /// Runs `answer`, which reads the local state, with the freshness check that the method
+    /// [`Needs`].
+    ///
+    /// A method that reads the current state is refused while this node is behind. A method that
+    /// reads history runs anyway. But if it fails with an error that an outdated state could
+    /// explain, such as an unknown payment, the error is replaced by `behind`.
     pub(crate) async fn guard<M: MethodDef>(
         &self,
         answer: impl Future<Output = Result<M::Reply, RpcError>>,
@@ -286,13 +302,14 @@ impl Node {
         if let Err(error) = &mut answer
             && M::NEEDS == Needs::Past
         {
-            self.doubt(error);
+            self.replace_error_if_behind(error);
         }
         answer
     }
 }
 
-/// The error for data from before `first`, or of unknown age.
+/// Returns the error for data that is, or may be, older than `first`, the first epoch that this
+/// node keeps.
 pub(crate) fn pruned(what: &str, first: Epoch) -> RpcError {
     let text = format!("{what}; this node keeps data from epoch {first} on");
     RpcError::new(ErrorKind::Pruned, text).with("first_epoch", first)
@@ -313,8 +330,8 @@ pub(crate) fn archive_error(error: smt_archive::ArchiveError) -> RpcError {
     )
 }
 
-/// Runs `read`, which reads so many small rows. For more than a few, the runtime's other tasks move
-/// to another thread meanwhile.
+/// Runs `read`, which reads `rows` small rows from the store. For more than a few rows, the
+/// runtime's other tasks move to another thread meanwhile, so that they are not blocked.
 pub(crate) fn reading<T>(rows: usize, read: impl FnOnce() -> T) -> T {
     if rows > 16 { tokio::task::block_in_place(read) } else { read() }
 }

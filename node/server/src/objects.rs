@@ -1,4 +1,13 @@
-//! The shared objects of this shard: operations, reads, and what has happened to an object.
+//! Serves the shared objects of this shard: submits operations, runs getters, and reads an object's
+//! past operations.
+//!
+//! An entry of the shard's log has a *position*, and each operation in it has an *ordinal*, from
+//! which the position can be derived. The *live* objects are the state after the newest entry that
+//! has run here.
+//!
+//! That state may lag behind that of other replicas. To rule this out, a replica can *confirm* its
+//! state. It then waits until a quorum has established that it has run every operation whose
+//! outcome any client has received so far.
 
 mod admission;
 mod errors;
@@ -32,27 +41,29 @@ use smt_types::{Address, Domain, Epoch, OperationId, Payer, Seq, SignedOperation
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-/// How long a read waits for an operation that this replica lacks.
+/// How long a read waits for this replica to run an operation that the client has already seen
+/// elsewhere.
 const BEHIND: Duration = Duration::from_secs(1);
 
-/// How long a read waits for a quorum to confirm that it is the newest.
+/// How long a read waits for a quorum to confirm that this replica's state is up to date.
 const CONFIRM: Duration = Duration::from_secs(10);
 
-/// A replica confirms its state for refusals about once in this time, after a burst of so many
-/// confirmations.
+/// A replica confirms its state before it refuses a request for good. These confirmations are
+/// rate-limited: after a burst of `REFUSALS_BURST`, there is about one per `REFUSALS_PAUSE`.
 const REFUSALS_PAUSE: Duration = Duration::from_millis(500);
 const REFUSALS_BURST: u32 = 16;
 
-/// Most changed keys that a connection's task looks through to validate a cached answer. More are
-/// left to the threads for getters.
+/// The maximum number of changed keys that a connection's task checks to validate a cached answer.
+/// If there are more, a getter thread does the check.
 const CHECKED_AT_ONCE: usize = 512;
 
-/// Getters that run on one state keep a thread, so together they may take only this time, and
-/// answer only so many bytes.
+/// The limits on the total time and answer size of getters that run together on one state. They
+/// occupy a thread until all have finished.
 const TOGETHER: Duration = Duration::from_millis(250);
 const TOGETHER_BYTES: usize = 2 << 20;
 
-/// Most pending messages that are searched for failed replies, and most of those that are listed.
+/// The maximum number of pending messages that are searched for failed replies, and the maximum
+/// number of failed replies that are listed.
 const PENDING_SCANNED_MAX: usize = 10_000;
 const FAILED_LISTED_MAX: usize = 20;
 
@@ -63,7 +74,8 @@ pub(crate) struct Objects {
     admission: Admission,
     pub(crate) cache: Arc<Cache>,
     replay_lock: tokio::sync::Mutex<()>,
-    /// When a whole burst of confirmations for refusals is available again.
+    /// The state of the rate limit in `confirm_refusal`: the time from which it allows a full burst
+    /// again.
     refusals_rested: Mutex<Instant>,
 }
 
@@ -88,7 +100,8 @@ impl Objects {
             }));
         }
         let (lane, seq) = (signed.operation.lane_id(), signed.operation.seq);
-        // If the object is gone, the core may still know the outcome.
+        // Submit even if the object no longer exists, because a replica's core may still know the
+        // operation's outcome.
         if let Err(error) = self.objects_with(&lane.object).await
             && (error.kind != ErrorKind::UnknownObject || self.node.id().is_follower())
         {
@@ -137,7 +150,8 @@ impl Objects {
         }
         let (object, node) = (self.node.address(&params.object)?, self.node.clone());
         self.objects_with(&object).await?;
-        // These bytes are too short for a key, so nobody has this address.
+        // Without a login, use an address that nobody owns: it is the hash of bytes that are too
+        // short to be a key.
         let caller = context::viewer()
             .unwrap_or_else(|| Address(smt_types::hash::hash(Domain::Address, b"nobody").0));
         let run = move || {
@@ -206,7 +220,9 @@ impl Objects {
         );
         let from = params.from.map_or(0, |from| from.0).max(ordinal(1, 0));
         if let Some(before) = params.before {
-            // The index would lead across a gap in the log as if nothing had happened in it.
+            // After a state sync, this node lacks the log entries up to the position of the fetched
+            // state. Do not page back beyond that position, because the index would skip the gap as
+            // if the object had no operations in it.
             let from = from.max(ordinal(
                 stored::fetched_position(&self.node.committed()).saturating_add(1),
                 0,
@@ -217,9 +233,11 @@ impl Objects {
             })
             .await?;
         }
-        // Another replica may be ahead of this one.
+        // Only `u64::MAX` means "from the end". Any other ordinal beyond our end is kept, because
+        // it may come from a replica that is ahead of this one.
         let from = if from == u64::MAX { end } else { from };
-        // Subscriptions ask this after every page, so it must not reach the core.
+        // Return an empty page without querying the core, because subscriptions make this request
+        // after every page.
         if from >= end {
             return Ok(schema::Operations { operations: Vec::new(), next: Decimal(from) });
         }
@@ -234,9 +252,12 @@ impl Objects {
         })
     }
 
-    /// The last entry that has run here. An object that is gone is unknown, unless it has
-    /// operations from the ordinal `unread` on: its followers still get those, including the call
-    /// that destroyed it.
+    /// Returns the position of the last log entry that has run here, or an error if `object` is
+    /// unknown.
+    ///
+    /// `unread` is the first ordinal that the client has not read yet. A destroyed object still
+    /// counts as known if it has operations from there on. That way its subscribers receive those
+    /// operations, including the call that destroyed it.
     async fn end_of_log(
         &self,
         object: Address,
@@ -275,7 +296,8 @@ impl Objects {
         })
     }
 
-    /// Runs a getter that is watched at another node.
+    /// Runs a getter for a subscription at another node. The result includes the keys that the
+    /// getter has read, so that the node can watch them.
     pub(crate) async fn evaluate(&self, read: schema::ReadObject) -> Result<Evaluation, RpcError> {
         self.node.check_fresh()?;
         let (ordinal, queried) = self.read(read).await?;
@@ -325,7 +347,8 @@ impl Objects {
         getters::run(Turn::Getters(object), run).await?
     }
 
-    /// Calls a getter in a state that is as new as the request demands.
+    /// Calls a getter on a state that is at least as recent as the request demands. Returns that
+    /// state's last ordinal and the result.
     async fn read(&self, params: schema::ReadObject) -> Result<(u64, Arc<Queried>), RpcError> {
         let object = self.node.address(&params.object)?;
         self.objects_with(&object).await?;
@@ -344,8 +367,8 @@ impl Objects {
         .await
     }
 
-    /// The last ordinal of the newest state, and a getter's answer in it. The getter runs only if
-    /// the cache lacks that answer.
+    /// Returns the last ordinal of the newest state, and the getter's answer in that state. The
+    /// getter runs only if the cache has no valid answer.
     pub(crate) async fn query(&self, query: Arc<Query>) -> Result<(u64, Arc<Queried>), RpcError> {
         let live = self.node.handle.live_objects()?;
         if let Some(queried) = self.cache.get(&query, live.journal(), CHECKED_AT_ONCE) {
@@ -355,15 +378,16 @@ impl Objects {
         let (turn, objects, runner) =
             (Turn::Getters(query.object), self.node.handle.objects.clone(), self.runner());
         let run = move || {
-            // Taken only now, so that calls that wait keep no old state in memory.
+            // Take the state only when the call starts to run, so that waiting calls do not keep
+            // old states in memory.
             let live = objects.borrow().clone();
             Ok((live.last_ordinal(), runner(&live, query)?))
         };
         getters::run(turn, run).await?
     }
 
-    /// A function for the threads for getters. It takes an answer from the cache, or else runs the
-    /// getter.
+    /// Returns a closure for the getter threads, which takes an answer from the cache or else runs
+    /// the getter.
     fn runner(
         &self,
     ) -> impl Fn(&LiveObjects, Arc<Query>) -> Result<Arc<Queried>, RpcError> + use<> {
@@ -371,8 +395,9 @@ impl Objects {
             (self.node.view.clock, self.cache.clone(), self.node.handle.pulse().cut_us);
         move |live, query| {
             let queried = cache.get(&query, live.journal(), usize::MAX).or_else(|| {
-                // The shard's time may be ahead of this clock, and a getter must not see a time
-                // before one that a mutator has stored.
+                // Use the latest of the known times. The shard's time may be ahead of this node's
+                // clock, and a getter must not see a current time that is earlier than a time that
+                // an operation has stored.
                 let time_us = clock.now().max(cut_us).max(live.time_us());
                 let queried = Arc::new(live.query(
                     &query.object,
@@ -442,7 +467,8 @@ impl Objects {
     ) -> Result<schema::ProgramReply, RpcError> {
         let live = self.node.handle.live_objects()?;
         let program = smt_types::Digest(params.program.0);
-        // It does not repeat the hash, because a secret key in the wrong place looks like one.
+        // The message omits the hash, because it might be a secret key that the user pasted in the
+        // wrong place.
         let unknown = || {
             RpcError::new(
                 ErrorKind::UnknownProgram,
@@ -493,7 +519,7 @@ impl Objects {
         let (object, number) = (self.node.address(&params.object)?, params.ordinal.0);
         self.objects_with(&object).await?;
         let (position, _) = position_of(number);
-        // One at a time, because each keeps an old state in memory.
+        // Run one replay at a time, because each keeps an old state in memory.
         let _turn = self.replay_lock.lock().await;
         let found = self.node.ask(move |replica, _| {
             (replica.log_head().term, replica.ledger().objects_before(position))
@@ -532,7 +558,8 @@ impl Objects {
         Ok(schema::Replayed { operation, fuel: Decimal(replay.fuel), touched })
     }
 
-    /// Waits until an entry of the log has been run here.
+    /// Waits up to a second until this replica has run the log entry at `position`, and otherwise
+    /// fails with `behind`.
     pub(crate) async fn until_ran(&self, position: u64) -> Result<(), RpcError> {
         let mut live = self.node.handle.objects.clone();
         if live.borrow().ran() >= position {
@@ -551,14 +578,16 @@ impl Objects {
         Err(RpcError::new(ErrorKind::Behind, text))
     }
 
-    /// The live objects, if there is one at this address. Another replica may have created it a
-    /// moment ago.
+    /// Returns the live objects if `object` exists among them. Before reporting it as unknown, a
+    /// replica confirms its state, because the object may have been created a moment ago through
+    /// another replica.
     pub(crate) async fn objects_with(&self, object: &Address) -> Result<LiveObjects, RpcError> {
         let known = self.node.handle.live_objects()?;
         if known.has(object) {
             return Ok(known);
         }
-        // A follower has no place in the log, and takes what it has for the truth.
+        // A follower takes no part in the log, so it cannot confirm its state and answers from what
+        // it has.
         if !self.node.id().is_follower() {
             self.confirm_refusal().await?;
         }
@@ -566,9 +595,11 @@ impl Objects {
         if known.has(object) { Ok(known) } else { Err(unordered(&Unordered::UnknownObject)) }
     }
 
-    /// Confirms the state before a request is refused for good. Nobody pays for the entry of the
-    /// log that this takes. So under a flood, the refusals wait for a common moment, and share
-    /// their confirmation.
+    /// Confirms that this replica's state is up to date, before a request is refused for good.
+    ///
+    /// A confirmation needs a log entry, for which nobody pays, so confirmations are rate-limited.
+    /// Once the limit is reached, all callers sleep until the same moment, and then share one
+    /// confirmation.
     async fn confirm_refusal(&self) -> Result<(), RpcError> {
         let wait = {
             let (mut rested, now) = (crate::lock(&self.refusals_rested), Instant::now());
@@ -583,7 +614,8 @@ impl Objects {
         self.confirm().await
     }
 
-    /// Waits until this replica has run everything that was answered to anybody before.
+    /// Waits until this replica has run every operation whose outcome any replica has reported
+    /// before this call.
     async fn confirm(&self) -> Result<(), RpcError> {
         let late = |_| {
             RpcError::new(
@@ -656,7 +688,8 @@ impl Objects {
         params: schema::ObjectProofQuery,
     ) -> Result<schema::Proof, RpcError> {
         let object = self.node.address(&params.object)?;
-        // The address of zeros has the first shard's own rows, such as the log's time.
+        // Skip the existence check for the all-zero address, which is not an object. In the first
+        // shard, the ledger keeps its own rows under that address, such as the log's time.
         if object != Address::default() {
             self.objects_with(&object).await?;
         }

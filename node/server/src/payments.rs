@@ -38,7 +38,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use submit::Gateway;
 
-/// Most payments with long memos that are forwarded together.
+/// The maximum number of payments in one forwarded request if any of them has a long memo, as a
+/// call of an object does.
 const CALLS_PER_SUBMIT: usize = 100;
 const _: () =
     assert!(CALLS_PER_SUBMIT * MAX_PAYMENT_BYTES + 1024 < smt_gossip::OTHER_REQUEST_BYTES_MAX);
@@ -46,7 +47,7 @@ const _: () =
 /// Items of a request by their shards, each with its index in the request.
 type ByShard<T> = BTreeMap<ShardAddress, Vec<(usize, T)>>;
 
-/// Takes the payments of all shards.
+/// The service that accepts payments for any shard, and submits or forwards them.
 pub(crate) struct Payments {
     pub(crate) node: Node,
     pub(crate) forwarder: Arc<Forwarder>,
@@ -76,7 +77,8 @@ impl Payments {
             let home = payment.slot().payer.shard(self.node.level());
             self.forwarder.homes.note(&payment.id().0.0, home);
             if wait == WaitFor::Credited {
-                // Within one shard, a payment can be spent as soon as it is applied.
+                // Only payments to another shard need to wait for their credit. Within one shard,
+                // the money can be spent as soon as the payment is applied.
                 let payee = Some(payment.payment().payment.payee.shard(self.node.level()))
                     .filter(|payee| *payee != home);
                 payees.extend(payee.map(|payee| (index, (payee, payment.id()))));
@@ -116,7 +118,8 @@ impl Payments {
         if self.node.is_replica_of(home) {
             return self.gateway.submit(payments, wait).await;
         }
-        // Calls are several times as long as plain payments, so fewer of them fit into a request.
+        // Payments that call an object are several times as long as plain ones, so fewer of them
+        // fit into a request.
         let has_calls =
             payments.iter().any(|payment| payment.payment().payment.memo.len() > MAX_MEMO_BYTES);
         let parts = payments
@@ -139,8 +142,9 @@ impl Payments {
             reply => return vec![Err(reply.err().unwrap_or_else(no_result)); part.len()],
         };
         let outcome = |outcome: SubmitOutcome| match outcome.into_result() {
-            // `overloaded` promises that nothing was kept, but another replica may have taken the
-            // payment.
+            // `overloaded` promises the client that the payment was not accepted. We cannot promise
+            // that here, because another replica has also been sent the payment and may have taken
+            // it.
             Err(error) if error.kind == ErrorKind::Overloaded && request.holders() > 1 => {
                 let text =
                     "one replica is full and another has not answered, so the outcome is unknown";
@@ -151,8 +155,8 @@ impl Payments {
         outcomes.into_iter().map(outcome).collect()
     }
 
-    /// Waits until the final payments are credited. `payees` has the payee's shard and the id of
-    /// those that leave their shard.
+    /// Waits until the final payments among `outcomes` are credited, and updates their outcomes.
+    /// `payees` maps the index of each cross-shard payment to its payee's shard and its id.
     async fn wait_credited(
         &self,
         outcomes: &mut [Outcome],
@@ -177,7 +181,8 @@ impl Payments {
                 match credited.as_ref().map(|epochs| epochs.get(position).copied().flatten()) {
                     Ok(Some(_)) => submitted.stage = Stage::Credited,
                     Ok(None) => *outcome = Err(submit::too_late().at_stage(submitted.stage)),
-                    // The payment is final, so its client must not be told that nothing was kept.
+                    // Do not pass the error on as it is. An error such as `overloaded` would tell
+                    // the client that the payment was not accepted, but it is already final.
                     Err(error) => {
                         let text = format!(
                             "the payment is final, but its credit is unknown: {}",

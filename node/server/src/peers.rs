@@ -24,7 +24,8 @@ pub(crate) struct Peers {
     router: Arc<Router>,
     turns: Turns,
     mailboxes: Arc<Mailboxes>,
-    /// Forwarded calls are work for clients, so they run on the threads for clients.
+    /// The runtime that serves clients. Forwarded calls run on it too, because they are work for
+    /// clients.
     clients: Handle,
 }
 
@@ -43,8 +44,8 @@ impl Peers {
         self.mailboxes.held_bytes()
     }
 
-    /// Takes a request of any kind. Never waits. Dropping a request tells its sender that there is
-    /// no answer.
+    /// Dispatches a request from another node by its kind, without blocking. Dropping a request
+    /// tells its sender that there will be no answer.
     pub(crate) fn answer(&self, request: Forwarded) {
         let node = &self.router.node;
         if let Some(ask) = sync::Ask::decode(&request.body) {
@@ -54,7 +55,7 @@ impl Peers {
             self.mailboxes.deliver(request, calls.into_inner());
         } else if let Some(progress) = Progress::decode(&request.body) {
             self.router.committee.service.note_progress(progress);
-            // The candidate may be gone.
+            // Ignore a failure, because the sender, a candidate for a seat, may have disconnected.
             request.reply.send(Bytes::new()).ok();
         } else {
             let (view, Forwarded { body, reply, .. }) = (node.view.clone(), request);

@@ -1,18 +1,18 @@
-//! A queue of calls or answers between two nodes, in which light items pass heavy ones. An item's
-//! weight is its length, unless the caller gives it another one.
+//! A queue of calls or answers between two nodes, in which light items overtake heavy ones. An
+//! item's weight is its length, unless the caller specifies another weight.
 //!
-//! All clients of a node share its link to a replica. Honest calls and their answers are mostly
-//! short, so a stranger who fills the link with long ones delays only those that are as long as
-//! his.
+//! All clients of a node share its link to a replica, so an attacker could fill the link with long
+//! items. Honest calls and their answers are mostly short, and overtake them. The attacker delays
+//! only items that are at least about as long as its own.
 
 use std::collections::BTreeMap;
 
-/// Items up to this weight keep their order. Heavier ones keep it among those within the same power
-/// of two.
+/// Items up to this weight form one class. Heavier items are grouped into classes by powers of two.
+/// Within a class, the order is first in, first out.
 const LIGHT: usize = 4 << 10;
 
 pub(crate) struct Queue<T> {
-    /// Each item with its length, by its class of weight and its number.
+    /// Each item with its length, keyed by its weight class and its arrival number.
     items: BTreeMap<(usize, u64), (usize, T)>,
     pushed: u64,
 }
@@ -42,8 +42,8 @@ impl<T> Queue<T> {
         )
     }
 
-    /// Removes the items that fit into one message, and returns them in the order of their arrival.
-    /// The first one always fits.
+    /// Removes as many items as fit into one message, lightest first, and returns them in the order
+    /// of their arrival. The first item is taken even if it exceeds `bytes_max`.
     pub(crate) fn take(&mut self, bytes_max: usize, count_max: usize) -> Vec<T> {
         let (mut taken, mut total) = (BTreeMap::new(), 0usize);
         while let Some(next) = self.items.first_entry().filter(|_| taken.len() < count_max) {

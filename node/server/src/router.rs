@@ -47,7 +47,7 @@ use smt_types::operation::MAX_OPERATION_BYTES;
 use smt_types::{Canonical as _, PaymentId, ShardAddress};
 use std::sync::Arc;
 
-/// The services of a node. Each uses only those before it.
+/// The services of a node. Each depends only on the fields above it.
 pub(crate) struct Router {
     pub(crate) node: Node,
     pub(crate) forwarder: Arc<Forwarder>,
@@ -131,8 +131,8 @@ impl Router {
         }
     }
 
-    /// Answers a method from the local replica, unless that is too far behind for it, and as far as
-    /// the viewer may see the answer.
+    /// Answers a method from the local replica. Fails if the replica is too far behind for that
+    /// method. On a closed network, it also enforces what the logged-in viewer may see.
     async fn answer_here<M: Local>(&self, params: M::Params) -> Result<M::Reply, RpcError> {
         let is_closed = self.node.view.genesis.is_closed();
         let answer = async {
@@ -163,8 +163,9 @@ impl Router {
         }
     }
 
-    /// The same for a method that reads account histories, which only some nodes may keep. `missed`
-    /// is as in [`Forwarder::ask_for_longest_past`].
+    /// Answers a method that reads account histories, which not every node keeps. It answers here
+    /// if this node `knows` the shard and keeps histories, and forwards otherwise. `missed` is as
+    /// in [`Forwarder::ask_for_longest_past`].
     async fn answer_from_histories<M: Local>(
         &self,
         shard: ShardAddress,
@@ -178,8 +179,8 @@ impl Router {
         self.forwarder.ask_for_longest_past(shard, &Request::of::<M>(&params), missed).await
     }
 
-    /// Returns `answer`, unless its node has deleted that part of the past. Then it asks the
-    /// shard's replicas, because one may have an archive.
+    /// Returns `answer`, unless it is the error `pruned`. In that case asks the shard's replicas,
+    /// because one of them may have an archive.
     async fn unless_pruned<M: MethodDef>(
         &self,
         shard: ShardAddress,
@@ -196,8 +197,8 @@ impl Router {
         }
     }
 
-    /// A follower has no votes from which to make a receipt, but its archive can prove an old
-    /// payment.
+    /// Routes `smt_getReceipt`. A follower normally forwards it, because it has no votes from which
+    /// to build a receipt. But it answers itself if its archive may have the payment.
     async fn get_receipt(&self, params: schema::ById) -> Result<schema::ReceiptReply, RpcError> {
         let shard = params.id.shard(self).await?;
         let knows =
@@ -224,8 +225,8 @@ impl Router {
         params: schema::SubmitTransactions,
     ) -> Result<schema::SubmittedAll, RpcError> {
         if self.node.level() == 0 {
-            // All payments belong to this shard. In larger networks, some may belong to shards with
-            // free queues.
+            // With a single shard, a full queue refuses the whole call early. In larger networks,
+            // some payments may belong to shards whose queues have room.
             self.gateway.check_room(params.payments.len())?;
         }
         let (wait, timeout) = (params.wait_for(), params.timeout());
@@ -276,7 +277,8 @@ impl Router {
     async fn get_account(&self, params: schema::ByAddress) -> Result<schema::Account, RpcError> {
         let shard = self.node.home(&params.address)?;
         match self.answer_in::<methods::GetAccount>(shard, LIVE, params.clone()).await {
-            // On a follower, the state of the newest cut is better than nothing.
+            // If no replica answers, a follower serves the account from its newest cut instead of
+            // failing.
             Err(error) if self.node.is_in(shard) && error.kind == ErrorKind::ShardUnavailable => {
                 self.answer_here::<methods::GetAccount>(params).await
             }
@@ -284,14 +286,16 @@ impl Router {
         }
     }
 
-    /// Also notes the shards of the listed payments, which the client may look up next.
+    /// Routes `smt_getAccountHistory`. It also remembers the shards of the listed payments, because
+    /// the client may look them up next.
     async fn get_account_history(
         &self,
         params: schema::AccountHistory,
     ) -> Result<schema::History, RpcError> {
         let shard = self.node.home(&params.address)?;
-        // Only a page at the oldest end of a history can leave out payments. Other pages fail with
-        // `pruned` instead.
+        // Tell the forwarder how many early epochs a page leaves out, so that it can ask a replica
+        // that keeps more. Only the page at the oldest end of a history can silently leave epochs
+        // out. Any other page fails with `pruned` instead.
         let (is_forwards, is_from_start) =
             (params.after.is_some(), params.after.as_deref() == Some(""));
         let missed = |page: &schema::History| {
@@ -312,8 +316,9 @@ impl Router {
         Ok(history)
     }
 
-    /// Answers a question about storage or gas. A key can have those in every shard, and gets the
-    /// answer for this node's.
+    /// Routes a query about an address's storage or gas. For an object, it goes to the object's
+    /// shard. A key can hold storage and gas in every shard, so it gets the answer for this node's
+    /// shard.
     async fn ask_about_holder<M: Local<Params = schema::ByAddress>>(
         &self,
         params: M::Params,
@@ -343,8 +348,8 @@ impl Router {
         }
     }
 
-    /// Asks the shard `home` for an operation, or else all shards that may have it. `by` names what
-    /// identifies the operation.
+    /// Asks the shard `home` for an operation, or all shards that may have it if `home` is `None`.
+    /// `by` is "id" or "ordinal", for the error message.
     async fn find_operation<M: Local<Params: Clone + Sync>>(
         &self,
         home: Option<ShardAddress>,
@@ -357,10 +362,12 @@ impl Router {
             None => (self.forwarder.search(None, ask).await, self.forwarder.homes.caveat()),
         };
         found.map_err(|errors| {
-            // A shard that does not answer may have it.
-            let doubt = errors.into_iter().rfind(|error| error.kind != ErrorKind::UnknownOperation);
+            // Prefer any other error to `unknown_operation`, because a shard that did not answer
+            // may have the operation.
+            let inconclusive =
+                errors.into_iter().rfind(|error| error.kind != ErrorKind::UnknownOperation);
             let text = format!("no operation with this {by} has run{caveat}");
-            doubt.unwrap_or_else(|| RpcError::new(ErrorKind::UnknownOperation, text))
+            inconclusive.unwrap_or_else(|| RpcError::new(ErrorKind::UnknownOperation, text))
         })
     }
 
@@ -369,8 +376,9 @@ impl Router {
         params: schema::OperationQuery,
     ) -> Result<schema::OperationRecord, RpcError> {
         if self.node.view.genesis.is_closed() {
-            // An id is a hash over the arguments, so the error must not tell a stranger whether the
-            // operation exists.
+            // Require a login before the lookup, so that the error does not reveal whether the
+            // operation exists. An id is a hash over the arguments, so an outsider could otherwise
+            // test guesses of them.
             access::logged_in()?;
         }
         self.objects.get_operation(params).await
@@ -383,8 +391,8 @@ impl Router {
         is_guest: bool,
     ) -> BoxFuture<'a, Result<Vec<u8>, RpcError>> {
         let (method, row) = (call.method.as_str(), methods::find(&call.method));
-        // Followers get what they need to serve their clients. That excludes proofs of payments,
-        // each of which may read a whole epoch.
+        // Peers that are not replicas may call only what a follower needs to serve its clients.
+        // That excludes proofs of payments, each of which may read a whole epoch.
         let is_for_followers = forwarded::FOR_FOLLOWERS.contains(&method)
             || row.is_some_and(|row| row.forwarding == Forwarding::Followers);
         match row {
@@ -444,7 +452,8 @@ impl Router {
     }
 }
 
-/// Whether a node knows enough of a shard to answer a method.
+/// Whether a node knows enough of a shard to answer a method. `LIVE` requires a replica of the
+/// shard, and `CUTS` also accepts a follower.
 type Knows = fn(&Node, ShardAddress) -> bool;
 const LIVE: Knows = Node::is_replica_of;
 const CUTS: Knows = Node::is_in;
@@ -457,7 +466,8 @@ trait Local: Access {
     ) -> impl Future<Output = Result<Self::Reply, RpcError>> + Send;
 }
 
-/// A method as clients call it, whatever its shard is.
+/// A method as clients call it: the implementation finds the right shard, and answers locally or
+/// forwards the call.
 pub(crate) trait Routed: MethodDef {
     fn call(
         router: &Router,
@@ -581,14 +591,15 @@ impl Home for ShardWord {
     }
 }
 
-/// The id of a payment.
+/// A payment id. Its shard is found by looking the payment up.
 impl Home for Hex32 {
     async fn shard(&self, router: &Router) -> Result<ShardAddress, RpcError> {
         router.node.shard(&router.lookup.find(*self, Search::EveryReplica).await?.shard)
     }
 }
 
-/// Routes a method by its column in the table.
+/// Implements the routing of a method. The second argument is the column of the method table that
+/// says how a request names its shard.
 macro_rules! route {
     ($def:ident, Custom) => {};
     ($def:ident, Own) => {

@@ -3,7 +3,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `health`, [`measure`] | judge its health, and collect its metrics |
-//! | [`signing`], [`changes`] | judge which seats sign, and log what changes |
+//! | [`changes`] | log changes of readiness, peers and seats |
 //! | [`seats`], [`genesis`] | report its committee, and serve its genesis |
 //! | [`activity`], `reused` | list the newest payments and operations; clients share one answer for a moment |
 
@@ -14,10 +14,10 @@ pub(crate) mod health;
 pub(crate) mod measure;
 pub(crate) mod reused;
 pub(crate) mod seats;
-pub(crate) mod signing;
 
 use crate::forwarder::{Forwarder, Request};
 use crate::node::Node;
+use crate::signing;
 use crate::tasks::disk::DiskWatch;
 use health::Signs;
 use smt_api::backend::Realm;
@@ -46,10 +46,11 @@ pub(crate) struct Status {
 }
 
 impl Status {
-    /// What this node is, and how it does.
+    /// Serves `smt_nodeInfo`: this node's identity, network and current condition.
     pub(crate) async fn node_info(&self, _: schema::Empty) -> Result<schema::NodeInfo, RpcError> {
         let (view, node) = (&self.node.view, self.node.id());
-        // The copy of the objects learns of new budgets only with the next entry of the log.
+        // Ask the core for the budgets. The copy of the objects' state that the core publishes also
+        // has them, but it is updated only with the next log entry.
         let asked = self.node.ask(|replica, _| (replica.lamport(), replica.budgets())).await;
         let (lamport, budgets) =
             asked.unwrap_or_else(|_| (Lamport(0), self.node.handle.objects.borrow().budgets()));
@@ -127,7 +128,8 @@ impl Status {
         }
     }
 
-    /// The facts for health checks. Reads only existing values and never waits.
+    /// Collects the facts for health checks. It reads only values that are already published, so it
+    /// never blocks.
     pub(crate) fn signs(&self) -> Signs {
         let follows = self.node.id().is_follower();
         Signs {
@@ -163,7 +165,8 @@ impl Status {
         let status = self.node.handle.swarm().peers();
         let peers = status.iter().map(|peer| {
             let node = view.peer_book.node(&peer.peer);
-            // A replica's own record says where it is now. The address book may be out of date.
+            // Prefer the address that the replica has announced in its own record, because the
+            // address book may be out of date.
             let announced =
                 node.and_then(|node| view.records.of(node)?.multiaddrs().into_iter().next());
             schema::Peer {

@@ -1,8 +1,9 @@
 //! Starts and ends subscriptions. Each one sleeps until a [feed](crate::feeds) reports a change
 //! that may concern it.
 //!
-//! A subscription must not fall silent while its shard goes on. So it ends with `behind` if it is
-//! fed by this node and that is behind, or by another shard of which no replica can answer.
+//! A subscription must not silently miss events while its shard makes progress. So it ends with
+//! `behind` in two cases: its events come from this node's own state and this node is behind, or
+//! they come from another shard and no replica of that shard can answer.
 
 mod answers;
 mod epochs;
@@ -33,17 +34,18 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::sync::Notify;
 
-/// Least time between two looks at a payment or an account, and before a retry.
-const LOOK: Duration = Duration::from_millis(100);
+/// The shortest time between two lookups of a payment or an account, and the pause before a retry.
+const LOOKUP_PAUSE: Duration = Duration::from_millis(100);
 
 /// Least time between two searches for new operations of an object.
-const SCAN: Duration = Duration::from_millis(20);
+const SCAN_PAUSE: Duration = Duration::from_millis(20);
 
 /// Interval at which the node checks whether it is behind, for all subscriptions together.
-const BEHIND_LOOK: Duration = Duration::from_millis(500);
+const BEHIND_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Passes on the errors that end a subscription as `behind`, and leaves all other results to the
-/// caller.
+/// Wraps `result` so that `?` ends the subscription only for the errors `behind` and
+/// `shard_unavailable`. These become the outer error. Any other result, success or error, is
+/// returned inside `Ok` for the caller to handle.
 fn unless_behind<T>(result: Result<T, RpcError>) -> Result<Result<T, RpcError>, RpcError> {
     match result {
         Err(error) if matches!(error.kind, ErrorKind::Behind | ErrorKind::ShardUnavailable) => {
@@ -68,19 +70,19 @@ impl Subscriptions {
         Subscriptions { node, router, answers, lookups: 0.into(), fell_behind: Notify::new() }
     }
 
-    /// How often subscriptions have looked for news.
+    /// Returns the number of times that subscriptions have checked for news.
     pub(crate) fn lookups(&self) -> usize {
         self.lookups.load(Ordering::Relaxed).wrapping_add(self.answers.runs.load(Ordering::Relaxed))
     }
 
-    /// Ends the subscriptions that this node feeds whenever it is behind. Runs until the task is
-    /// aborted.
-    pub(crate) async fn announce_behind(self: Arc<Self>) {
+    /// Whenever this node is behind, ends the subscriptions whose events come from its own state.
+    /// Runs until the task is aborted.
+    pub(crate) async fn end_while_behind(self: Arc<Self>) {
         loop {
             if self.node.behind().is_some() {
                 self.fell_behind.notify_waiters();
             }
-            tokio::time::sleep(BEHIND_LOOK).await;
+            tokio::time::sleep(BEHIND_CHECK_INTERVAL).await;
         }
     }
 
@@ -108,8 +110,9 @@ impl Subscriptions {
                 let shard = shard.unwrap_or(self.node.id().shard);
                 let from = request.from.map(|from| from.0);
                 if !self.node.is_in(shard) {
-                    // No shard has reached this epoch, but only a replica that is not behind
-                    // reports that.
+                    // Probe the shard by asking for an epoch that cannot exist. The request always
+                    // fails, but its error tells whether the shard has a reachable replica that is
+                    // not behind.
                     let probe = schema::SnapshotQuery {
                         shard: shard.into(),
                         epoch: Some(Decimal(u64::MAX)),
@@ -130,13 +133,16 @@ impl Subscriptions {
             }
             Topic::Transaction => {
                 let id = request.id.ok_or_else(|| needs("`id`"))?;
-                // Its shard is not known yet, and may be this one.
+                // The payment's shard is not known yet, and may be ours. So treat the events as
+                // coming from this node's own state, which ends the subscription if this node falls
+                // behind.
                 (true, async move { this.follow_payment(id.into(), &events).await }.boxed())
             }
             Topic::Account => {
                 let address = request.address.ok_or_else(|| needs("`address`"))?;
                 let is_here = self.node.is_replica_of(self.node.home(&address)?);
-                // Clients take a subscription that starts as a sign that the shard answers.
+                // Probe the shard first, because clients take a successful subscription as a sign
+                // that the shard answers.
                 drop(unless_behind(
                     GetAccount::call(&self.router, schema::ByAddress { address: address.clone() })
                         .await,
@@ -146,7 +152,8 @@ impl Subscriptions {
             Topic::Object => {
                 let object = request.address.ok_or_else(|| needs("`address`"))?;
                 let is_here = self.node.is_replica_of(self.node.home(&object)?);
-                // Unknown objects, and networks without any, are refused at once.
+                // Query the end of the object's log. This also refuses an unknown object, or a
+                // network without objects, before the subscription starts.
                 let end = schema::OperationsQuery {
                     object: object.clone(),
                     from: Some(Decimal(u64::MAX)),
@@ -195,21 +202,23 @@ impl Subscriptions {
         Ok(())
     }
 
-    /// Sends each stage of a payment in order, until it is credited or has ended. It also sends
-    /// stages that were passed in between.
+    /// Sends each stage of a payment in order, until the payment is credited or has failed. Stages
+    /// that it passed between two lookups are sent too.
     async fn follow_payment(&self, id: PaymentId, sink: &EventSink) -> Result<(), RpcError> {
         const WAY: [Stage; 5] =
             [Stage::Received, Stage::Certified, Stage::Final, Stage::Snapshotted, Stage::Credited];
-        let (mut sent, mut is_proven, mut patience) = (0, false, LOOK);
+        let (mut sent, mut is_proven, mut patience) = (0, false, LOOKUP_PAUSE);
         let near = district(self.node.id().shard).shards(self.node.level());
         let mut feeds: Vec<_> =
             near.map(|shard| (shard, self.router.feeds.activity(shard))).collect();
         loop {
             let found = self
-                .look(|| self.router.lookup.find_with_credit(id.into(), Search::EachShard))
+                .counted_lookup(|| {
+                    self.router.lookup.find_with_credit(id.into(), Search::EachShard)
+                })
                 .await;
-            // Until the payment is found, the shard that does not answer may be any other than its
-            // own.
+            // Until the payment has been found, ignore unavailable shards, because the one that
+            // does not answer may not be the payment's shard.
             let found = if sent > 0 { unless_behind(found)? } else { found };
             if let Ok(found) = found {
                 let home = self.node.shard(&found.shard)?;
@@ -231,7 +240,8 @@ impl Subscriptions {
                 let reached = match found.stage {
                     _ if found.credited_epoch.is_some() => Stage::Credited,
                     Stage::Proven => Stage::Snapshotted,
-                    // It was received, though this may never have been reported.
+                    // A payment that has failed was at least received, so send that stage first if
+                    // it has not been sent yet.
                     _ if is_end => Stage::Received,
                     stage => stage,
                 };
@@ -250,29 +260,29 @@ impl Subscriptions {
                     return Ok(());
                 }
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(LOOKUP_PAUSE).await;
             let news = feeds
                 .iter_mut()
                 .map(|(_, feed)| feed.changed(|activity| activity.payments).boxed());
-            // No event tells that a payment was received or proven, so it also looks by itself,
-            // ever more rarely.
+            // No feed reports that a payment was received or proven, so also poll, with exponential
+            // backoff.
             let late = tokio::time::sleep(patience).map(Ok).boxed();
             let (woken, index, others) = select_all(news.chain([late])).await;
             let is_late = index == others.len();
-            patience = if is_late { patience.saturating_mul(2) } else { LOOK };
+            patience = if is_late { patience.saturating_mul(2) } else { LOOKUP_PAUSE };
             woken?;
         }
     }
 
-    /// Counts a look-up of a subscription, and boxes it, so that the task is small while it is
-    /// idle.
-    fn look<F: Future>(&self, lookup: impl FnOnce() -> F) -> std::pin::Pin<Box<F>> {
+    /// Counts a subscription's lookup and boxes its future, so that the task stays small while it
+    /// is idle.
+    fn counted_lookup<F: Future>(&self, lookup: impl FnOnce() -> F) -> std::pin::Pin<Box<F>> {
         self.lookups.fetch_add(1, Ordering::Relaxed);
         Box::pin(lookup())
     }
 
-    /// Sends the headers of a shard until the subscription or the replica ends. `from`: the first
-    /// wanted epoch.
+    /// Sends the headers of `shard`, starting at the epoch `from` if given, until the subscription
+    /// ends or this node stops.
     async fn follow_epochs(
         &self,
         shard: ShardAddress,
@@ -292,7 +302,9 @@ impl Subscriptions {
         let (mut sent, mut feed) = (None, self.router.feeds.activity(shard));
         loop {
             let params = schema::ByAddress { address: address.clone() };
-            let found = unless_behind(self.look(|| GetAccount::call(&self.router, params)).await)?;
+            let found = unless_behind(
+                self.counted_lookup(|| GetAccount::call(&self.router, params)).await,
+            )?;
             let is_settled = !found.as_ref().is_err_and(|error| error.retryable);
             if let Ok(account) = found
                 && sent != Some((account.balance, account.next_seq))
@@ -307,7 +319,7 @@ impl Subscriptions {
                     return Ok(());
                 }
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(LOOKUP_PAUSE).await;
             if is_settled {
                 feed.changed(|activity| activity.payments).await?;
             }
@@ -331,7 +343,9 @@ impl Subscriptions {
                 before: None,
                 limit: None,
             };
-            match unless_behind(self.look(|| GetOperations::call(&self.router, query)).await)? {
+            match unless_behind(
+                self.counted_lookup(|| GetOperations::call(&self.router, query)).await,
+            )? {
                 Ok(page) => {
                     for operation in page.operations {
                         if !sink.send_in_turn(Event::Operation(Box::new(operation))).await {
@@ -346,13 +360,16 @@ impl Subscriptions {
                         position_of(next.0).0.saturating_sub(1),
                         &reads,
                     );
-                    tokio::time::sleep(SCAN).await;
-                    // The entries in between need no search, and may be deleted by now.
+                    tokio::time::sleep(SCAN_PAUSE).await;
+                    // The waiter reports up to which log position the object was unchanged. Skip
+                    // the entries up to there, because they need no search and may have been pruned
+                    // by now.
                     next.0 = next.0.max(ordinal(waiter.changed().await?.saturating_add(1), 0));
                 }
-                // What was deleted never comes back.
+                // End the subscription on a permanent error. For example, pruned operations never
+                // come back.
                 Err(error) if !error.retryable => return Ok(()),
-                Err(_) => tokio::time::sleep(LOOK).await,
+                Err(_) => tokio::time::sleep(LOOKUP_PAUSE).await,
             }
         }
     }

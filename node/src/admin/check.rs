@@ -1,17 +1,18 @@
-//! `smt-node db check`: checks the store of a stopped node. It changes nothing.
+//! `smt-node db check`: checks the store of a stopped node without changing it.
 //!
-//! The steps, in this order; a step is left out if an earlier failure makes it pointless:
+//! The steps run in this order. A step is skipped if an earlier failure makes it pointless.
 //!
-//! 1. *store*: the version file, and which replica the store belongs to.
-//! 2. *log*: the marks of [`smt_store`] show whether synced writes are missing.
-//! 3. *tables*: reads each row once, with its block's checksum.
+//! 1. *store*: checks the version file, and which replica the store belongs to.
+//! 2. *log*: uses the marks that [`smt_store`] keeps to detect whether synced writes are missing.
+//! 3. *tables*: reads each row once, which verifies the checksum of its block.
 //! 4. *state*: rebuilds the trie from the saved accounts and compares its root with the newest
 //!    snapshot header.
-//! 5. *seats*: the hand-overs of each shard lead on from its committee of genesis. Left out if
-//!    there are none.
-//! 6. *headers*: each names its predecessor, back to genesis or to the store's first epoch, and a
-//!    quorum has signed the newest certified one. So one signature check covers all headers.
-//! 7. *payments*: the batches of every cut in the kept epochs exist.
+//! 5. *seats*: verifies that each shard's hand-overs form a chain from its genesis committee. This
+//!    step is skipped if there are no hand-overs.
+//! 6. *headers*: verifies that each header links to its predecessor, back to genesis or to the
+//!    store's first epoch, and that a quorum has signed the newest certified header. One signature
+//!    check thus covers all headers.
+//! 7. *payments*: checks that the batches of every cut in the retained epochs exist.
 
 use crate::run::replica_files::read_genesis;
 use anyhow::Context;
@@ -32,7 +33,8 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
-/// Block cache and write buffers, bytes: every block is read once.
+/// The size of the block cache and write buffers, in bytes. It is small because each block is read
+/// only once.
 const CACHE_BYTES: usize = 32 << 20;
 
 #[derive(Debug, Args)]
@@ -74,16 +76,16 @@ impl Check {
 pub struct Finding {
     /// The step's name.
     pub part: &'static str,
-    /// Whether it found no fault.
+    /// Whether the step found no fault.
     pub sound: bool,
     /// What was found, and where.
     pub text: String,
 }
 
-/// An outcome of one part.
+/// The description of a step's result: `Ok` if the step passed, `Err` if it found a fault.
 type Outcome = Result<String, String>;
 
-fn note(findings: &mut Vec<Finding>, part: &'static str, outcome: Outcome) -> bool {
+fn record_finding(findings: &mut Vec<Finding>, part: &'static str, outcome: Outcome) -> bool {
     let sound = outcome.is_ok();
     findings.push(Finding { part, sound, text: outcome.unwrap_or_else(|text| text) });
     sound
@@ -103,14 +105,14 @@ pub fn check(state: &Path, genesis: &Path) -> anyhow::Result<Vec<Finding>> {
             return Err(error.into());
         }
         Err(error) => {
-            note(&mut findings, "store", Err(chain(&error)));
+            record_finding(&mut findings, "store", Err(chain(&error)));
             return Ok(findings);
         }
     };
     let Examined { store, identity, tear } = examined;
     let owner = owner(&identity, &network, &genesis_hash);
     let node = owner.as_ref().ok().copied();
-    note(
+    record_finding(
         &mut findings,
         "store",
         owner.map(|node| format!("of replica {node}, genesis {genesis_hash}")),
@@ -128,7 +130,7 @@ pub fn check(state: &Path, genesis: &Path) -> anyhow::Result<Vec<Finding>> {
             }
         ),
     };
-    note(&mut findings, "log", Ok(log));
+    record_finding(&mut findings, "log", Ok(log));
     if tear.is_some_and(|tear| tear.behind) {
         return Ok(findings);
     }
@@ -139,13 +141,14 @@ pub fn check(state: &Path, genesis: &Path) -> anyhow::Result<Vec<Finding>> {
     Ok(findings)
 }
 
-/// An error with its causes.
+/// Formats an error and its causes as one line.
 fn chain(error: &(dyn std::error::Error + 'static)) -> String {
     let causes = std::iter::successors(Some(error), |error| error.source());
     causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")
 }
 
-/// The replica that the store belongs to.
+/// Decodes a store's identity into the replica that owns the store. The error text completes the
+/// phrase "the store is …".
 pub(crate) fn owner(
     identity: &str,
     network: &Network,
@@ -173,7 +176,7 @@ pub(crate) fn owner(
 /// Digests of the batches in the store.
 type Batches = BTreeSet<[u8; 32]>;
 
-/// Reads every row; `None` if some cannot be read.
+/// Reads every row, and returns the digests of all batches. Returns `None` if a row cannot be read.
 fn tables(store: &Store, findings: &mut Vec<Finding>) -> Option<Batches> {
     let (mut rows, mut bytes, mut whole) = (0u64, 0u64, true);
     let mut batches = Batches::new();
@@ -187,16 +190,16 @@ fn tables(store: &Store, findings: &mut Vec<Finding>) -> Option<Batches> {
             ControlFlow::Continue(())
         });
         if let Err(error) = visited {
-            whole = note(findings, "tables", Err(chain(&error)));
+            whole = record_finding(findings, "tables", Err(chain(&error)));
         }
     }
     whole.then(|| {
-        note(findings, "tables", Ok(format!("{rows} rows, {} MiB", bytes >> 20)));
+        record_finding(findings, "tables", Ok(format!("{rows} rows, {} MiB", bytes >> 20)));
         batches
     })
 }
 
-/// Checks state and headers, which are read as at a node's start.
+/// Runs the steps from *state* to *payments*, reading the store as a starting node would.
 fn contents(
     store: Store,
     node: NodeId,
@@ -207,13 +210,17 @@ fn contents(
     let disk = Disk::new(Arc::new(store));
     let ledger = match ShardLedger::open(node.shard, &disk) {
         Ok(ledger) => ledger,
-        // The node stopped before its first write.
+        // The store is empty because the node stopped before its first write, which is not a fault.
         Err(LedgerError::Empty) => {
-            note(findings, "state", Ok("none yet: the next start begins at genesis".to_owned()));
+            record_finding(
+                findings,
+                "state",
+                Ok("none yet: the next start begins at genesis".to_owned()),
+            );
             return;
         }
         Err(error) => {
-            note(findings, "state", Err(chain(&error)));
+            record_finding(findings, "state", Err(chain(&error)));
             return;
         }
     };
@@ -225,7 +232,11 @@ fn contents(
         _ => stored::own_header(&disk, epoch).map(|stored| stored.header),
     };
     let Some(newest) = own(epoch) else {
-        note(findings, "state", Err(format!("the header of the state's epoch {epoch} is missing")));
+        record_finding(
+            findings,
+            "state",
+            Err(format!("the header of the state's epoch {epoch} is missing")),
+        );
         return;
     };
     let state = if newest.state == root {
@@ -239,17 +250,25 @@ fn contents(
             newest.state
         ))
     };
-    note(findings, "state", state.and_then(|sound| ledger.audit_objects().map(|()| sound)));
+    record_finding(
+        findings,
+        "state",
+        state.and_then(|sound| ledger.audit_objects().map(|()| sound)),
+    );
     if let Some(outcome) = seats(&disk, network) {
-        note(findings, "seats", outcome);
+        record_finding(findings, "seats", outcome);
     }
-    note(findings, "headers", headers(&disk, node, network, newest, own));
-    note(findings, "payments", payments(&disk, batches));
+    record_finding(findings, "headers", headers(&disk, node, network, newest, own));
+    record_finding(findings, "payments", payments(&disk, batches));
     if let Some(reason) = stored::retired(&disk) {
-        note(findings, "votes", Err(format!("this replica has stopped voting for good: {reason}")));
+        record_finding(
+            findings,
+            "votes",
+            Err(format!("this replica has stopped voting for good: {reason}")),
+        );
     }
     if let Some(error) = disk.failure() {
-        note(findings, "tables", Err(chain(&error)));
+        record_finding(findings, "tables", Err(chain(&error)));
     }
 }
 
@@ -275,8 +294,8 @@ fn seats(disk: &Disk, network: &Network) -> Option<Outcome> {
     }
 }
 
-/// Checks that the batches of each cut exist, from the first kept epoch on. Cuts that were fetched
-/// with their state have none.
+/// Checks that the batches of each cut exist, from the first retained epoch on. Cuts that were
+/// fetched by state sync are exempt, because they come without batches.
 fn payments(disk: &Disk, batches: &Batches) -> Outcome {
     let first = stored::first_kept(disk);
     let mut cuts = 0u64;
@@ -311,7 +330,7 @@ fn headers(
     let (mut header, mut certified) = (newest, None);
     while header.epoch > Epoch(0) {
         let epoch = header.epoch;
-        // The newest certificate is checked; the chain covers the older headers.
+        // Verify only the newest certificate. The hash chain covers the older headers.
         if certified.is_none()
             && let Some(found) = stored::header(disk, node.shard, epoch)
         {

@@ -41,7 +41,7 @@ impl ConfigCommand {
     pub fn run(&self, log: Option<&str>) -> Result<ExitCode, ConfigError> {
         let Action::Show(Show { origin, run }) = &self.action;
         let text = run.settings(log)?.print(*origin);
-        // The reader may have closed the pipe.
+        // Ignore a write error, because the reader may have closed the pipe.
         drop(output::print(&text));
         Ok(ExitCode::SUCCESS)
     }

@@ -1,4 +1,4 @@
-//! `smt-node db`: a store while no node runs on it.
+//! `smt-node db`: maintenance of a stopped node's store.
 
 use super::check::Check;
 use super::prune::Prune;

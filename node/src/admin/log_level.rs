@@ -15,7 +15,7 @@ pub struct LogLevelCommand {
     /// The new filter, as for --log: `info` or `smt_node=debug,info`
     #[arg(value_name = "FILTER")]
     filter: String,
-    /// The node's state directory. Its admin.toml has the token that permits the change
+    /// The node's state directory. The token in its admin.toml authorises the change
     #[arg(long, value_name = "DIR")]
     state: PathBuf,
 }

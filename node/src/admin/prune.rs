@@ -1,8 +1,8 @@
 //! `smt-node db prune`: deletes old epochs from the store of a stopped node, as `--retain-epochs`
 //! does while a node runs.
 //!
-//! It works on a copy of the store. The copy replaces the store after `db check` finds it sound and
-//! with the same state. If anything fails before, the store is unchanged.
+//! The command prunes a copy of the store. The copy replaces the original only if it passes
+//! `db check` and has the same state. If anything fails before that, the store is unchanged.
 
 use super::check::{check, owner};
 use crate::run::replica_files::read_genesis;
@@ -24,10 +24,10 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-/// Block cache and write buffers, bytes.
+/// The size of the block cache and write buffers, in bytes.
 const CACHE_BYTES: usize = 128 << 20;
 
-/// Slices between two progress reports.
+/// The number of deletion steps (slices) between two progress reports.
 const REPORT_SLICES: u64 = 4096;
 
 #[derive(Debug, Args)]
@@ -88,7 +88,7 @@ impl Prune {
         context: &StoreContext,
         identity: &[u8],
     ) -> anyhow::Result<(Epoch, Option<u64>)> {
-        let state = held(node, original)?;
+        let state = epoch_and_root(node, original)?;
         let copy = Arc::new(original.copy(context, identity)?);
         let archived =
             last_archived(&Disk::new(original.clone())).filter(|_| !self.also_unarchived);
@@ -103,20 +103,24 @@ impl Prune {
         let (dir, bytes) = (copy.dir().to_path_buf(), copy.table_bytes());
         drop(copy);
         let findings = check(&dir, &self.genesis)?;
-        // That a replica has stopped voting is no damage.
+        // The finding "votes" only reports that the replica has stopped voting, which is not
+        // damage.
         if let Some(broken) =
             findings.iter().find(|finding| !finding.sound && finding.part != "votes")
         {
             bail!("the copy without old epochs is damaged: {}: {}", broken.part, broken.text);
         }
         let copy = Arc::new(Store::open(&dir, context, identity)?);
-        ensure!(held(node, &copy)? == state, "the copy without old epochs has another state");
+        ensure!(
+            epoch_and_root(node, &copy)? == state,
+            "the copy without old epochs has another state"
+        );
         Ok((first, bytes))
     }
 }
 
-/// Epoch and root of a store's state.
-fn held(node: NodeId, store: &Arc<Store>) -> anyhow::Result<(Epoch, Digest)> {
+/// Returns the epoch and the root of a store's state.
+fn epoch_and_root(node: NodeId, store: &Arc<Store>) -> anyhow::Result<(Epoch, Digest)> {
     let ledger = ShardLedger::open(node.shard, &Disk::new(store.clone()))?;
     Ok((ledger.epoch(), ledger.state_root()))
 }

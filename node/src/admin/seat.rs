@@ -1,7 +1,7 @@
 //! `smt-node seat`, `smt-node rules` and `smt-node budgets`: how operators change their shard's
 //! keys, rules and budgets.
 //!
-//! Each operator asks only the own node. An approval is a file in its state directory
+//! Each operator talks only to their own node. An approval is a file in that node's state directory
 //! ([`smt_replica::seat::approvals`]).
 
 mod node;
@@ -22,15 +22,15 @@ use smt_types::message::NodeId;
 use smt_types::{Reconfiguration, ReplicaIndex, Rules};
 use std::path::{Path, PathBuf};
 
-/// Except in development, a seat that has signed within the time of so many epochs is replaced only
-/// on the operator's explicit word.
+/// If a seat has signed within this many epochs, replacing its keys requires the flag
+/// `--although-it-votes`. Development networks are exempt.
 const VOTES_EPOCHS: u64 = 60;
 
-/// Give a seat of a committee new keys: after a lost disk, or as a planned change.
+/// Give a seat of a committee new keys, after a lost disk or as a planned change.
 ///
-/// The newcomer makes a request and runs a node with the new keys. The operators of a quorum of the
-/// shard approve; in a shard of three, both others. Payments pause for a moment, and the old key
-/// never votes again.
+/// The seat's new holder creates a request and runs a node with the new keys. The operators of a
+/// quorum of the shard then approve it; in a shard of three replicas, both other operators must.
+/// Payments pause for a moment, and the old key never votes again.
 #[derive(Debug, Args)]
 pub struct SeatCommand {
     #[command(subcommand)]
@@ -55,7 +55,7 @@ enum SeatAction {
     Approve(Approve),
     /// Show the shard's seats, rules and budgets, and who has approved which change.
     Status(Asked),
-    /// Take an approval back. That is too late once a cut has announced the change.
+    /// Withdraw an approval. This is no longer possible once a cut has announced the change.
     Withdraw {
         /// The fingerprint of the new key
         fingerprint: Fingerprint,
@@ -73,12 +73,12 @@ struct Own {
 
 #[derive(Debug, Args)]
 struct Approve {
-    /// The newcomer's request file
+    /// The request file from the seat's new holder
     request: PathBuf,
     #[command(flatten)]
     own: Own,
-    /// Approve. Give the fingerprint that the newcomer sent you separately from the file, such as
-    /// by telephone
+    /// Approve the request. Give the fingerprint that the new holder told you separately from the
+    /// file, for example by telephone
     #[arg(long, value_name = "FINGERPRINT")]
     confirm: Option<Fingerprint>,
     /// Approve without a fingerprint. For development networks only
@@ -92,9 +92,9 @@ struct Approve {
 
 /// Change the rules of a shard's ledger.
 ///
-/// Upgrade all replicas and followers first: a program that does not know the new rules stops. Then
-/// the operators of a quorum approve. Each shard changes by itself, and never back.
-/// `smt-node seat status` shows who has approved.
+/// Upgrade all replicas and followers first, because a node that does not know the new rules stops.
+/// Then the operators of a quorum approve the change. Each shard changes separately, and the change
+/// cannot be undone. `smt-node seat status` shows who has approved.
 #[derive(Debug, Args)]
 pub struct RulesCommand {
     #[command(subcommand)]
@@ -105,15 +105,16 @@ pub struct RulesCommand {
 enum RulesAction {
     /// Show what new rules would change. With --confirm, approve them for a day.
     Approve {
-        /// The number of the rules: 2 is the same as 1, for practising a change
+        /// The number of the new rules. Rules 2 are identical to rules 1, so that you can practise
+        /// a change
         rules: u16,
         #[command(flatten)]
         own: Own,
-        /// Approve
+        /// Approve the change instead of only showing it
         #[arg(long)]
         confirm: bool,
     },
-    /// Take an approval back. That is too late once a cut has announced the change.
+    /// Withdraw an approval. This is no longer possible once a cut has announced the change.
     Withdraw {
         /// The number of the rules
         rules: u16,
@@ -124,9 +125,9 @@ enum RulesAction {
 
 /// Change how much work the objects of a shard may do.
 ///
-/// The operators of a quorum approve the same numbers. They may rise or fall. Every replica and
-/// follower must be able to keep up with them. `smt-node seat status` shows the present budgets,
-/// and who has approved.
+/// The operators of a quorum must approve the same numbers. Budgets may rise or fall, but every
+/// replica and follower must be able to keep up with them. `smt-node seat status` shows the current
+/// budgets, and who has approved.
 #[derive(Debug, Args)]
 pub struct BudgetsCommand {
     #[command(subcommand)]
@@ -140,16 +141,17 @@ enum BudgetsAction {
         /// The fuel that all objects may use in a second [default: as it is]
         #[arg(long, value_name = "FUEL")]
         fuel_per_second: Option<u64>,
-        /// What their calls may store in a second, such as 8MiB [default: as it is]
+        /// The data that calls to all objects may store in a second, such as 8MiB [default: as it
+        /// is]
         #[arg(long, value_name = "SIZE", value_parser = smt_base::text::size)]
         bytes_per_second: Option<u64>,
         #[command(flatten)]
         own: Own,
-        /// Approve
+        /// Approve the change instead of only showing it
         #[arg(long)]
         confirm: bool,
     },
-    /// Take your approval back. That is too late once a cut has announced the change.
+    /// Withdraw your approval. This is no longer possible once a cut has announced the change.
     Withdraw(Own),
 }
 
@@ -237,7 +239,7 @@ impl BudgetsCommand {
     }
 }
 
-/// How a dry run ends.
+/// The start of the last line that a dry run prints.
 const UNCHANGED: &str = "Nothing was changed. To approve,";
 
 impl Approve {
@@ -246,11 +248,11 @@ impl Approve {
         let (shard, file) = (&node.shard, self.request.display());
         let change = Reconfiguration::Seat(Box::new(shard.check_request(&request)?));
         print(&shard.forecast(&change))?;
-        let lacks_word = !shard.is_development()
+        let needs_override = !shard.is_development()
             && !self.although_it_votes
             && shard.has_signed_within(request.node.replica.0, VOTES_EPOCHS);
         if self.confirm.is_none() && !self.yes {
-            let more = if lacks_word { ", and --although-it-votes" } else { "" };
+            let more = if needs_override { ", and --although-it-votes" } else { "" };
             return print(&format!(
                 "{UNCHANGED} add --confirm with the fingerprint that the newcomer has told \
                  you{more}."
@@ -266,7 +268,7 @@ impl Approve {
              file"
         );
         ensure!(
-            !lacks_word,
+            !needs_override,
             "seat {} has signed in the last {VOTES_EPOCHS} epochs. If its operator wants the \
              change, or its key is stolen, add --although-it-votes",
             request.node
@@ -275,7 +277,7 @@ impl Approve {
     }
 }
 
-/// Writes new keys and their request.
+/// Generates new keys for a seat, and writes the key file and the public request.
 fn request(genesis_file: &Path, node: NodeId, out: &Path) -> anyhow::Result<()> {
     let (network, genesis_hash) = network_of(&read_genesis(genesis_file)?)?;
     let has_seat =
@@ -313,7 +315,7 @@ fn request(genesis_file: &Path, node: NodeId, out: &Path) -> anyhow::Result<()> 
     ))
 }
 
-/// Reads `0-2`, or `0/2` as nodes print it.
+/// Parses a seat written as `0-2`, or as `0/2`, which is how nodes print it.
 fn seat(text: &str) -> Result<NodeId, String> {
     let (shard, replica) =
         text.rsplit_once(['-', '/']).ok_or("a seat is SHARD-REPLICA, such as 0-2")?;

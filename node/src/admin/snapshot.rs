@@ -26,19 +26,21 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// Time for the replicas of --from to answer.
+/// How long to wait for the replicas given with --from to answer.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Block cache and write buffers of a store, bytes.
+/// The size of a store's block cache and write buffers, in bytes.
 const CACHE_BYTES: usize = 64 << 20;
 
 /// Export a shard's state to a file, or create a store from such a file.
 ///
-/// A snapshot holds the state of one cut: accounts, objects, credits on their way to other shards,
-/// history, and the changes of the shard's committee since genesis. Export and import check all of
-/// it against a snapshot header that a quorum of the shard's committee has signed. It holds no
-/// keys, votes or locks. So a replica votes from an imported store only if its keys get their seat
-/// afterwards, or if `smt-node init --first-start` came before the import.
+/// A snapshot holds the state at one cut: accounts, objects, credits on their way to other shards,
+/// history, and the changes of the shard's committee since genesis. Export and import verify all of
+/// it against a snapshot header that a quorum of the shard's committee has signed.
+///
+/// A snapshot holds no keys, votes or locks. A replica therefore votes from an imported store only
+/// if its keys get their seat after the import, or if you ran `smt-node init --first-start` before
+/// the import.
 #[derive(Debug, Args)]
 pub struct SnapshotCommand {
     #[command(subcommand)]
@@ -72,8 +74,8 @@ struct ExportCommand {
         conflicts_with = "state"
     )]
     from: Vec<String>,
-    /// For --from on a closed network: a directory of `smt-node init` whose peer id the replicas
-    /// admit.
+    /// With --from on a closed network, a directory created by `smt-node init` whose peer id the
+    /// replicas admit.
     #[arg(long, value_name = "DIR", requires = "from")]
     identity: Option<PathBuf>,
     /// State directory of a stopped node.
@@ -115,7 +117,8 @@ impl SnapshotCommand {
     }
 }
 
-/// The files of a replica with this key file, or of a follower.
+/// Reads the files of the replica with the key file `keys`, or of a follower of `shard` if there is
+/// no key file.
 fn files(
     genesis: &Path,
     keys: Option<&Path>,
@@ -141,7 +144,7 @@ impl ExportCommand {
         let state = self.state.clone().or(self.identity.clone()).unwrap_or_default();
         let files = files(&self.genesis, self.keys.as_deref(), self.shard.as_deref(), &state)?;
         let (shard, epoch, accounts) = match &self.state {
-            Some(_) => offline(files, &state, &part)?,
+            Some(_) => export_from_store(files, &state, &part)?,
             None => process::block_on(None, self.fetch(files, &part))?,
         };
         fs::rename(&part, &self.file).with_context(|| format!("naming {}", self.file.display()))?;
@@ -151,7 +154,8 @@ impl ExportCommand {
         ))
     }
 
-    /// From running replicas.
+    /// Fetches a snapshot from running replicas into the file `part`. Returns its shard, epoch and
+    /// number of accounts.
     async fn fetch(
         &self,
         files: ReplicaFiles,
@@ -220,25 +224,31 @@ impl ExportCommand {
     }
 }
 
-/// Asks the connected peers for hand-overs. Returns whether there were such peers, and none had
-/// anything new.
+/// Requests hand-overs from the connected peers, to learn the current committees. Returns `true` if
+/// at least one peer is connected and none had a new hand-over.
 async fn learn_committees(swarm: &SwarmHandle, peer_book: &PeerBook, roster: &Roster) -> bool {
     let (known, peers) = (roster.ask(), swarm.connected());
     for peer in peers.iter().copied() {
         for hand_over in hand_overs::ask(swarm, peer, roster.ask()).await.unwrap_or_default() {
-            // A false one changes nothing.
+            // An invalid hand-over leaves the roster unchanged, so the error can be ignored.
             drop(roster.take(&hand_over, &smt_types::RealChecker));
         }
         if peer_book.node(&peer).is_none() {
-            // The next handshake can check its key.
+            // This peer's key matched no known replica. Disconnect the peer, so that the next
+            // handshake checks its key against the updated committees.
             swarm.hang_up(peer);
         }
     }
     !peers.is_empty() && roster.ask() == known
 }
 
-/// From the store of a stopped node.
-fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(String, u64, usize)> {
+/// Writes a snapshot from the store of a stopped node into the file `part`. Returns its shard,
+/// epoch and number of accounts.
+fn export_from_store(
+    files: ReplicaFiles,
+    state: &Path,
+    part: &Path,
+) -> anyhow::Result<(String, u64, usize)> {
     ensure!(Store::exists(state), "there is no store in {}", state.display());
     let ReplicaFiles { genesis, genesis_hash, network, node, secrets, .. } = files;
     let network = Arc::new(network);

@@ -48,8 +48,8 @@ impl Asked {
 
 /// Show a node's health and progress.
 ///
-/// Exit codes: 0 the node is ready; 3 it answers but is not ready, with the reasons; 1 it does not
-/// answer.
+/// The exit code is 0 if the node is ready, 3 if it answers but is not ready (the reasons are
+/// printed), and 1 if it does not answer.
 #[derive(Debug, Args)]
 pub struct StatusCommand {
     #[command(flatten)]
@@ -65,7 +65,8 @@ impl StatusCommand {
         let client = self.asked.client()?;
         let info = client.call::<GetNodeInfo>(&Empty {})?;
         let peers = client.call::<GetPeers>(&Empty {})?;
-        // These need the core's thread. If it is stuck, the rest is still worth showing.
+        // These calls need the core thread. If it is stuck, the rest of the status is still worth
+        // printing.
         let counters = client.call::<GetCounters>(&Empty {}).ok();
         let cut = client.call::<GetGlobalCut>(&GlobalCutQuery::default()).ok();
         let seats = client.call::<GetSeats>(&Empty {}).ok();
@@ -170,7 +171,7 @@ impl PeersCommand {
     /// The node does not answer.
     pub fn run(&self) -> anyhow::Result<ExitCode> {
         let Peers { mut peers } = self.asked.client()?.call::<GetPeers>(&Empty {})?;
-        // Replicas in the order of their shards, then other peers.
+        // List replicas first, in the order of their shards, and then the other peers.
         peers.sort_by_key(|peer| {
             (peer.shard.is_none(), peer.shard.clone().map(|shard| shard.0), peer.replica)
         });

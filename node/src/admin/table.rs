@@ -1,9 +1,9 @@
-//! Columns for people.
+//! Formats tables as aligned text.
 
 use smt_base::output::one_line;
 
-/// Rows with each column as wide as its longest cell, two spaces between them; every line ends with
-/// a line feed.
+/// Formats rows so that each column is as wide as its longest cell, with two spaces between
+/// columns. Every line ends with a line feed.
 pub(crate) fn columns<const N: usize>(rows: &[[String; N]]) -> String {
     let rows: Vec<[String; N]> =
         rows.iter().map(|row| row.each_ref().map(|cell| one_line(cell))).collect();

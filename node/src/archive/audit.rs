@@ -1,5 +1,5 @@
-//! `smt-node archive receipt`, `statement` and `verify-statement`: proofs for somebody who has no
-//! archive.
+//! `smt-node archive receipt`, `statement` and `verify-statement`: makes and verifies proofs that
+//! can be checked without the archive.
 
 use super::common::{Dates, Local, Pinned, Progress, check_new, digest, explain, print};
 use crate::admin::table::columns;
@@ -24,7 +24,8 @@ pub(super) struct MakeReceipt {
     /// The id of the payment or operation
     #[arg(value_parser = digest)]
     id: Digest,
-    /// Its epoch, as an export shows it. Without this flag, the command searches the whole archive
+    /// The epoch of the payment or operation, as listed in an export. Without this flag, the
+    /// command searches the whole archive
     #[arg(long, value_name = "N")]
     epoch: Option<u64>,
     /// The file to write. An existing file is not overwritten
@@ -51,7 +52,9 @@ impl MakeReceipt {
             else {
                 continue;
             };
-            // The payer's shard has the payment with its signature, so that is the better receipt.
+            // If the record is a credit that arrived from another shard, keep it as a fallback and
+            // search on. The payer's shard has the signed payment itself, which makes a better
+            // receipt.
             if !matches!(&found.record, Record::Credit(credit) if !shard.contains(&credit.payer)) {
                 return self.write(&found);
             }
@@ -146,8 +149,8 @@ impl MakeStatement {
 
 /// Verify a statement offline, and print it.
 ///
-/// The exit code is 1 unless every line is true and none is left out. Compare the times of the
-/// opening and the closing balance with the dates that you have asked for.
+/// The exit code is 1 unless every line is proven and none is left out. Check that the times of the
+/// opening and the closing balance match the dates that you asked for.
 #[derive(Debug, Args)]
 pub(super) struct VerifyStatement {
     /// The statement
@@ -167,7 +170,7 @@ impl VerifyStatement {
     }
 }
 
-/// Verifies a statement from `origin`, and shows what it proves.
+/// Verifies a statement and formats what it proves. `origin` is the path to name in errors.
 fn report(
     statement: &Statement,
     pinned: &Pinned,

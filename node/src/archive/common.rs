@@ -1,4 +1,7 @@
-//! What the commands of `smt-node archive` share.
+//! Arguments and helpers that the `smt-node archive` commands share.
+//!
+//! An archive has one *folder* per shard. A folder holds *segments*, which are files with
+//! consecutive epochs, and *checkpoints*, which hold the balances at one epoch.
 
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
@@ -15,7 +18,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-/// The one thing that the commands trust.
+/// The genesis hash, which is the only thing that the archive commands trust.
 #[derive(Debug, Args)]
 pub(super) struct Pinned {
     /// The hash of the network's genesis, from a source that you trust
@@ -35,7 +38,8 @@ pub(super) struct Known {
 }
 
 impl Pinned {
-    /// Verifies the bytes of a genesis file, which `origin` names.
+    /// Verifies that the bytes of a genesis file have the pinned hash. `origin` names their source
+    /// in errors.
     pub(super) fn check(
         &self,
         bytes: &[u8],
@@ -79,11 +83,11 @@ impl Known {
         Trust::new(&self.network, shard).context("the genesis has no such shard")
     }
 
-    /// The folder of a shard, which may be empty. It has learnt the shard's committees from its
+    /// Opens a shard's folder, which may be empty, and learns the shard's committees from its
     /// newest segment.
     pub(super) fn folder(&self, dir: &Path, shard: ShardAddress) -> anyhow::Result<Folder> {
         let folder = Folder::open(dir, self.genesis.clone(), Arc::new(self.trust(shard)?))?;
-        // Whoever needs that segment will report what is wrong with it.
+        // Ignore an error here. The code that needs this segment will report it.
         drop(folder.segment_of(folder.listing().extent().last));
         Ok(folder)
     }
@@ -102,7 +106,7 @@ pub(super) struct Local {
 }
 
 impl Local {
-    /// The folders that have segments. It tells the user if the network has more shards.
+    /// Opens the folders that have segments. Prints a note if shards are missing or pruned.
     pub(super) fn folders(&self) -> anyhow::Result<Vec<Folder>> {
         let known = self.pinned.open(&self.dir)?;
         let wanted = known.shards(self.shard.as_deref())?;
@@ -172,8 +176,8 @@ pub(super) struct Dates {
 }
 
 impl Dates {
-    /// The epochs whose cuts lie in the range. It fails unless the folder has all of them, as far
-    /// as it reaches.
+    /// Returns the epochs whose cuts lie in the range of dates. Fails if the folder has a gap among
+    /// them. A range that extends past the folder's end is shortened, with a note.
     pub(super) fn span(&self, folder: &Folder) -> anyhow::Result<Span> {
         if self.from.zip(self.to).is_some_and(|(from, to)| from.begins_us >= to.ends_us) {
             bail!("--from is not before --to");
@@ -206,7 +210,7 @@ impl Dates {
     }
 }
 
-/// Names the shard in an error, and says what the user can do about missing or damaged files.
+/// Adds the shard to an error, with advice on what to do about missing or damaged files.
 pub(super) fn explain(folder: &Folder, error: ArchiveError) -> anyhow::Error {
     let (shard, start) = (folder.trust().shard(), folder.listing().start);
     match error {
@@ -242,7 +246,7 @@ pub(super) fn lacks_opening(folder: &Folder) -> bool {
     listing.start > 1 && !listing.checkpoints.contains(&listing.start.saturating_sub(1))
 }
 
-/// The time of a cut, for people.
+/// Formats the time of an epoch's cut, or the epoch's number if the cut cannot be read.
 pub(super) fn time_of(folder: &Folder, epoch: u64) -> String {
     folder.cut(epoch).map_or_else(|_| format!("epoch {epoch}"), |cut| time_text(cut.time_us()))
 }
@@ -262,7 +266,7 @@ pub(super) fn check_new(path: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Shows how far long work has come in a span of epochs. Short work shows nothing.
+/// Displays the progress of work on a span of epochs. Work that finishes quickly displays nothing.
 pub(super) struct Progress {
     what: String,
     last: u64,
@@ -281,10 +285,10 @@ impl Progress {
         }
     }
 
-    /// Notes that the work has reached an epoch. It returns `true`, so it serves as a
-    /// [`GoesOn`](smt_archive::folder::GoesOn).
+    /// Records that the work has reached `epoch`. Always returns `true` (continue), so that it can
+    /// serve as a [`ShouldContinue`](smt_archive::folder::ShouldContinue) callback.
     pub(super) fn reach(&self, epoch: u64) -> bool {
-        // A terminal's line is overwritten, but a log gets a new one each time.
+        // On a terminal, overwrite one line every second. In a log, add a line every five seconds.
         let (pause, show): (u64, fn(&str)) =
             if self.is_terminal { (1, output::overwrite) } else { (5, say) };
         if self.shown.get().elapsed() >= Duration::from_secs(pause) {

@@ -1,4 +1,7 @@
-//! `smt-node archive export`.
+//! `smt-node archive export`: writes verified tables of an archive as CSV or JSON Lines.
+//!
+//! An export to a file first writes `FILE.part`, and saves its progress in a *note*,
+//! `FILE.progress`, so that an interrupted run can continue.
 
 use super::common::{Dates, Local, Progress, check_new, explain};
 use anyhow::Context as _;
@@ -19,7 +22,7 @@ use std::io::{self, BufWriter, Seek as _, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// The time between two notes of progress.
+/// The interval at which progress is saved.
 const NOTE: Duration = Duration::from_secs(2);
 
 /// Write a table of an archive as CSV or JSON Lines.
@@ -44,7 +47,7 @@ pub(super) struct Export {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Table {
-    /// Each payment of a key or an object once, in its payer's shard
+    /// The payments of keys and objects, each listed once, in its payer's shard
     Payments,
     /// The payments that have arrived from other shards
     Credits,
@@ -53,7 +56,7 @@ enum Table {
     Postings,
     /// The operations that have run, with their outcomes
     Operations,
-    /// The events of those operations
+    /// The events that operations have emitted
     Events,
 }
 
@@ -78,7 +81,7 @@ impl Table {
         ["shard", "epoch", "time"].into_iter().chain(own.split(' '))
     }
 
-    /// Its rows for one cut, as JSON objects.
+    /// Returns this table's rows for one cut, as JSON objects.
     fn rows<'a>(
         self,
         folder: &'a Folder,
@@ -140,14 +143,15 @@ fn with_json<const N: usize>(mut row: Value, fields: [(&str, Option<&HexBytes>);
     row
 }
 
-/// How far an export has come. It is kept beside the unfinished file.
+/// The saved progress of an export, which is kept beside the unfinished file.
 #[derive(Default, Serialize, Deserialize)]
 struct Note {
-    /// The command's arguments. Other arguments begin anew.
+    /// The command's arguments. A run with different arguments starts from the beginning.
     job: String,
-    /// The length of the file's valid part.
+    /// The number of bytes at the start of the unfinished file that are known to be complete. A
+    /// resumed run truncates the file to this length.
     bytes: u64,
-    /// The index of the last shard, and the last epoch of it, whose rows are in that part.
+    /// The shard index and the epoch of the last rows within those `bytes`.
     reached: Option<(u32, u64)>,
 }
 
@@ -163,7 +167,8 @@ struct Output {
 }
 
 impl Output {
-    /// Continues the unfinished file of `path` if it is of the same `job`, and begins it otherwise.
+    /// Opens the output, which is standard output if there is no `path`. Resumes an unfinished file
+    /// if it was written with the same arguments, and starts a new one otherwise.
     fn open(export: &Export, path: Option<&Path>) -> io::Result<Output> {
         let (mut note, mut file) = (Note { job: format!("{export:?}"), ..Note::default() }, None);
         let mut writer: Box<dyn Write> = Box::new(io::stdout());
@@ -205,7 +210,7 @@ impl Output {
 
     fn write(&mut self, rows: impl Iterator<Item = Value>) -> io::Result<()> {
         if self.format == Format::Jsonl {
-            // This escapes what a terminal would obey, and the value stays the same.
+            // `one_line` escapes terminal control characters, without changing the JSON value.
             return rows
                 .into_iter()
                 .try_for_each(|row| writeln!(self.writer, "{}", one_line(&row.to_string())));
@@ -217,7 +222,8 @@ impl Output {
         self.writer.write_all(&text.into_inner().map_err(csv::IntoInnerError::into_error)?)
     }
 
-    /// Notes from time to time that all rows up to an epoch of a shard are written.
+    /// Records that all rows up to `epoch` of `shard` are written. The note is saved at most once
+    /// per `NOTE` interval.
     fn reach(&mut self, shard: u32, epoch: u64) -> io::Result<()> {
         let Some((file, path)) = self.file.as_ref().filter(|_| self.noted.elapsed() >= NOTE) else {
             return Ok(());
@@ -229,19 +235,19 @@ impl Output {
         durable::replace(path, &serde_json::to_vec(&self.note)?)
     }
 
-    /// Gives the file its name.
+    /// Flushes the output, and renames the unfinished file to `path`.
     fn finish(mut self, path: Option<&Path>) -> io::Result<()> {
         self.writer.flush()?;
         let Some(((file, note_path), path)) = self.file.zip(path) else { return Ok(()) };
         file.sync_data()?;
-        // A short run has left no note.
+        // Ignore an error, because a short run never writes a note.
         drop(fs::remove_file(note_path));
         fs::rename(path.with_added_extension("part"), path)
     }
 }
 
-/// A value as a cell of CSV. Programs choose the names of events and errors, so those must not be
-/// formulas for a spreadsheet.
+/// Formats a value as a CSV cell. Programs choose the names of their events and errors, so these
+/// are escaped to keep a spreadsheet from running them as formulas.
 fn cell(column: &str, value: Option<&Value>) -> String {
     match value {
         None | Some(Value::Null) => String::new(),
@@ -279,7 +285,7 @@ impl Export {
             .and_then(|()| Ok(output.finish(path)?))
             .map_err(anyhow::Error::downcast::<io::Error>)
         {
-            // A reader such as `head` has seen enough.
+            // A closed pipe is not an error: a reader such as `head` has all that it wants.
             Err(Ok(error)) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
             Err(Ok(error)) => Err(error).with_context(writing),
             Err(Err(error)) => Err(error),

@@ -1,4 +1,5 @@
-//! `smt-node archive fetch`.
+//! `smt-node archive fetch`: copies missing files from an archive on a web server, and verifies
+//! each.
 
 use super::common::{Pinned, Progress, print, time_of};
 use anyhow::{bail, ensure};
@@ -11,16 +12,19 @@ use smt_base::output::{chain, say};
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
-/// After so many files have failed, the rest would most likely fail too.
+/// The number of failed files after which copying stops, because the rest would most likely fail
+/// too.
 const FAILURES_MAX: usize = 20;
 
-/// How often the list of files is read, because a node merges pieces while they are being copied.
+/// The maximum number of passes over the list of files. A listed file can disappear during a pass,
+/// because the publishing node merges small segments into larger ones.
 const PASSES: usize = 3;
 
 /// Copy the files that an archive lacks from a published one.
 ///
-/// Each file is verified before it is kept, so the web server needs no trust. Repeat the command to
-/// continue an interrupted run, or to get the newest epochs. The exit code is 1 if a gap remains.
+/// Each file is verified before it is kept, so you need not trust the web server. Repeat the
+/// command to continue an interrupted run, or to get the newest epochs. The exit code is 1 if a gap
+/// remains.
 #[derive(Debug, Args)]
 pub(super) struct Fetch {
     /// The published archive, which has genesis.bin directly under it
@@ -62,7 +66,8 @@ impl Fetch {
         Ok(())
     }
 
-    /// Returns the files that have failed.
+    /// Copies the missing files of one shard. Returns an error for each file that could not be
+    /// copied.
     fn copy_shard(
         &self,
         folder: &Folder,
@@ -80,8 +85,9 @@ impl Fetch {
                 failures = self.copy_files(folder, &listing, &mut copied)?;
             }
         }
-        // A new copy of a pruned archive begins where that does. The web server only claims a
-        // start, so verified files have to bear it out.
+        // If the published archive is pruned, a new copy should start at the same epoch. But the
+        // web server could lie about that epoch. So adopt it only if we have verified the segment
+        // that contains it and the checkpoint just before it.
         let (own, start) = (folder.listing(), listing.start);
         if is_new
             && own.start < start
@@ -110,6 +116,9 @@ impl Fetch {
         Ok(failures)
     }
 
+    /// Makes one pass over the published `listing`, and copies the segments and checkpoints that
+    /// `folder` lacks. Returns the failures of single files, but fails at once on a local file
+    /// error.
     fn copy_files(
         &self,
         folder: &Folder,
@@ -120,13 +129,13 @@ impl Fetch {
         let (windows, epochs) = (union(own.windows.iter().copied()), own.epochs());
         let wanted = Span { last: listing.extent().last, ..own.extent() };
         let progress = Progress::new("copying", folder, wanted.last);
-        let goes_on = |epoch| progress.reach(epoch);
+        let should_continue = |epoch| progress.reach(epoch);
         let is_lacking = |span: &Span| {
             !span.without(if span.is_window() { &windows } else { &epochs }).is_empty()
         };
         let segments = listing.segments(wanted).filter(is_lacking).map(|span| {
             progress.reach(span.first);
-            self.mirror.copy_segment(folder, span, &goes_on, |_| Ok(())).map(drop)
+            self.mirror.copy_segment(folder, span, &should_continue, |_| Ok(())).map(drop)
         });
         let checkpoints = listing
             .checkpoints

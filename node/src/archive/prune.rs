@@ -1,4 +1,5 @@
-//! `smt-node archive prune`.
+//! `smt-node archive prune`: deletes an archive's oldest segments, after saving the balances at the
+//! new start in a checkpoint.
 
 use super::common::{Local, Moment, Progress, explain, moment, print, time_of};
 use anyhow::bail;
@@ -16,10 +17,10 @@ use smt_archive::{ArchiveError, Folder, Span};
 pub(super) struct Prune {
     #[command(flatten)]
     archive: Local,
-    /// Delete what is older than this day, such as 2020-01-01, or than this time in UTC
+    /// Delete history from before this day, such as 2020-01-01, or before this time in UTC
     #[arg(long, value_name = "DATE", value_parser = moment)]
     before: Moment,
-    /// Really delete. Without this flag, the command only says what it would delete
+    /// Delete the files. Without this flag, the command only prints what it would delete
     #[arg(long)]
     yes: bool,
 }
@@ -39,8 +40,9 @@ impl Prune {
             Err(ArchiveError::Missing(gap)) => gap.first.saturating_sub(1),
             found => found.map_err(|error| explain(folder, error))?,
         };
-        // The newest segment always stays, because it certifies the checkpoint. An interrupted run
-        // may have left files before the start.
+        // Never delete the newest segment, because its signed header is needed to verify the
+        // checkpoint. Also include any files before the archive's current start, which an
+        // interrupted run may have left behind.
         let start =
             Span::window_of(last_old.saturating_add(1).min(extent.last)).first.max(extent.first);
         let oldest =
@@ -57,7 +59,9 @@ impl Prune {
             .next_back()
             .map_or(1, |epoch| epoch.saturating_add(1));
         if let Err(gap) = folder.require(Span { first: base, ..old }) {
-            // The first window that begins after a later checkpoint.
+            // The archive has a gap, so the balances at the requested start cannot be computed.
+            // Suggest the earliest start that would work, which is the first segment boundary after
+            // the next checkpoint.
             let later = listing
                 .checkpoints
                 .range(old.last..)

@@ -1,4 +1,10 @@
-//! `smt-node archive verify`.
+//! `smt-node archive verify`: verifies all files of an archive.
+//!
+//! A *segment* is a file with consecutive epochs of one shard, and a *checkpoint* holds the
+//! balances at one epoch. A *window* is a full-length segment, and a *piece* is a shorter one that
+//! the node later merges into a window.
+//!
+//! Progress is saved in a *note*, so that an interrupted run can continue.
 
 use super::common::{Local, Progress, lacks_opening, print, time_of};
 use anyhow::ensure;
@@ -15,7 +21,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-/// The time between two notes of progress.
+/// The interval at which progress is saved.
 const NOTE: Duration = Duration::from_secs(2);
 
 /// Verify every segment and checkpoint of an archive, and name those that are damaged, forged or
@@ -33,9 +39,11 @@ pub(super) struct Verify {
     set_aside: bool,
 }
 
-/// How far an earlier run has come without finding anything wrong: for each shard an epoch, and a
-/// hash of the [stamps](stamp) of all whole windows up to it. It is kept in the user's cache,
-/// because a file in the archive could come from a forger.
+/// The progress of an earlier run that found no problem. For each shard, it holds the last verified
+/// epoch and a hash of the [file metadata](stamp) of all windows up to that epoch. The hash reveals
+/// whether any of those files has changed since.
+///
+/// The note is kept in the user's cache, because a file in the archive could be forged.
 type Note = BTreeMap<String, (u64, String)>;
 
 /// One run of the command.
@@ -56,7 +64,7 @@ impl Verify {
         let mut run =
             Run { note, path, noted: Instant::now(), set_aside: self.set_aside, problems: 0 };
         folders.iter().try_for_each(|folder| run.verify(folder))?;
-        // Most runs are too short to leave a note.
+        // Ignore an error, because most runs are too short to write a note.
         drop(run.path.map(std::fs::remove_file));
         ensure!(
             run.problems == 0,
@@ -106,7 +114,8 @@ impl Run {
                         flaw,
                     ))
                 }
-                // Its segment is damaged or missing, which has its own report.
+                // The segment for this checkpoint is damaged or missing, which is reported
+                // separately.
                 Err(_) => Ok(()),
                 Ok(_) => Balances::load(folder, *epoch).map(drop),
             };
@@ -132,7 +141,8 @@ impl Run {
         ))
     }
 
-    /// Reports a file that has failed.
+    /// Counts and prints the problem if a file has failed verification, and sets the file aside if
+    /// the user asked for that.
     fn check(
         &mut self,
         folder: &Folder,
@@ -151,7 +161,8 @@ impl Run {
         print(&format!("{}{remedy}", chain(&error)))
     }
 
-    /// The last epoch up to which an interrupted run has verified these very files, or 0.
+    /// Returns the last epoch that an interrupted run has verified, or 0 if there was no such run
+    /// or the files have changed since.
     fn verified(&self, folder: &Folder) -> u64 {
         let Some((last, hash)) = self.note.get(&folder.trust().shard().to_string()) else {
             return 0;
@@ -172,6 +183,8 @@ impl Run {
         *last
     }
 
+    /// Records that all windows up to the end of `span` are verified, unless a problem has been
+    /// found. The note is saved to disk at most once per `NOTE` interval.
     fn note(&mut self, folder: &Folder, span: Span, stamps: &Hasher) {
         let Some(path) = self.path.as_ref().filter(|_| self.problems == 0 && span.is_window())
         else {
@@ -185,14 +198,14 @@ impl Run {
                 .parent()
                 .map_or(Ok(()), durable::make_dir)
                 .and_then(|()| durable::replace(path, &serde_json::to_vec(&self.note)?));
-            // Without the note, an interrupted run only has to begin again.
+            // Ignore an error. Without the note, an interrupted run merely starts over.
             drop(written);
         }
     }
 }
 
-/// Bytes that change when a segment is written or replaced. Nobody can set back the time at which
-/// an inode has changed.
+/// Returns bytes that change whenever a segment's file is written or replaced. They include the
+/// inode's change time, because users cannot set it back.
 fn stamp(folder: &Folder, span: Span) -> Vec<u8> {
     let file = std::fs::metadata(folder.path(&segment_name(span))).ok();
     smt_types::codec::to_bytes(&(
@@ -203,7 +216,7 @@ fn stamp(folder: &Folder, span: Span) -> Vec<u8> {
 
 fn verify_segment(folder: &Folder, span: Span, progress: &Progress) -> Result<(), ArchiveError> {
     let segment = match folder.segment(span) {
-        // The node has merged this piece meanwhile.
+        // The node has merged this piece into a larger segment since the files were listed.
         Err(ArchiveError::File { source, .. }) if source.kind() == ErrorKind::NotFound => {
             folder.segment_of(span.first)?
         }

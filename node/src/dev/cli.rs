@@ -43,7 +43,7 @@ pub struct DevCommand {
     /// Print all settings with their sources, in the format of --config, and exit.
     #[arg(long)]
     print_config: bool,
-    /// Number of shards: 1, 3, 9, 27 or 81. The last needs 7 GB of memory and idle cores [default:
+    /// Number of shards: 1, 3, 9, 27 or 81. 81 shards need 7 GB of memory and idle cores [default:
     /// 3]
     #[arg(long, value_name = "N")]
     shards: Option<u16>,
@@ -62,13 +62,13 @@ pub struct DevCommand {
     /// Delete the network in --state and create a new one.
     #[arg(long)]
     fresh: bool,
-    /// Start from a copy of another network: its exports (`smt-node genesis export`), or
-    /// directories with them. The copy has that network's accounts, objects and prices, and as many
-    /// shards unless --shards asks for more. Its shielded pool is a new one.
+    /// Start from a copy of another network, given as its exports (`smt-node genesis export`) or as
+    /// directories that hold them. The copy has that network's accounts, objects and prices, and
+    /// the same number of shards unless --shards asks for more. It gets a new shielded pool.
     #[arg(long, value_name = "PATH", num_args = 1..)]
     from: Vec<PathBuf>,
-    /// Length of an epoch, 100 to 60000 milliseconds. 0 for a second, or as long as this machine
-    /// needs for so many replicas [default: 0]
+    /// Length of an epoch, 100 to 60000 milliseconds. 0 chooses one second, or longer if this
+    /// machine needs more time for this many replicas [default: 0]
     #[arg(long, value_name = "MS")]
     epoch_ms: Option<u32>,
     /// Number of funded accounts per shard for load tests, derived from the seed [default: 0]
@@ -116,9 +116,9 @@ pub struct DevCommand {
     /// gigabytes of memory [default: true]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     prove: Option<bool>,
-    /// Directory for the prover's keys. Compiled circuits in it are used instead of the installed
-    /// ones. If one is missing from both, proofs begin when it appears here [default:
-    /// $XDG_CACHE_HOME/smt-node]
+    /// Directory for the prover's keys. Compiled circuits in it take precedence over the installed
+    /// ones. If a circuit is in neither place, proving starts once it appears in this directory
+    /// [default: $XDG_CACHE_HOME/smt-node]
     #[arg(long, value_name = "DIR")]
     circuits: Option<PathBuf>,
     /// Print nothing but one JSON line on standard output, when the network is ready for payments.
@@ -131,7 +131,7 @@ pub struct DevCommand {
 }
 
 impl DevCommand {
-    /// The settings from all sources. `log` is the value of the global flag --log.
+    /// Loads the settings from all sources. `log` is the value of the global flag --log.
     ///
     /// # Errors
     /// [`ConfigError`].
@@ -277,7 +277,7 @@ impl DevCommand {
             .context("no replica has started")?;
         let mut proofs = Proofs::start(&network, settings, &endpoint);
         for note in notes(&network, settings) {
-            // Printed too when standard output is read by a program.
+            // Notes go to standard error, so they are printed even with --json.
             say(&note);
         }
         if self.json {
@@ -285,11 +285,11 @@ impl DevCommand {
         } else {
             print_human(&network, started, &proofs)?
         }
-        let mut look = tokio::time::interval(Duration::from_millis(500));
+        let mut poll = tokio::time::interval(Duration::from_millis(500));
         let failure = loop {
             tokio::select! {
                 () = interrupts.next() => break None,
-                _ = look.tick() => {
+                _ = poll.tick() => {
                     if let Some((node, reason)) = network.failure() {
                         break Some(anyhow::anyhow!("replica {node} has stopped: {reason}"));
                     }
@@ -318,7 +318,7 @@ impl DevCommand {
 
 /// Waits until standard input is closed, and then stops the network as SIGTERM does.
 fn stop_with_parent() {
-    // On end of file as on an error, the parent is gone.
+    // Both end of file and a read error mean that the parent is gone.
     drop(std::io::copy(&mut std::io::stdin(), &mut std::io::sink()));
     rustix::process::kill_process(rustix::process::getpid(), rustix::process::Signal::TERM).ok();
 }
@@ -333,7 +333,7 @@ fn url(addr: SocketAddr) -> String {
     format!("http://{}", SocketAddr::new(ip, addr.port()))
 }
 
-/// Things that may surprise the user.
+/// Returns notes and warnings about anything in this network that may surprise the user.
 fn notes(network: &DevNetwork, settings: &DevSettings) -> Vec<String> {
     let endpoints = network.endpoints();
     let Some((_, first)) = endpoints.first() else { return Vec::new() };

@@ -1,4 +1,5 @@
-//! A running development network.
+//! A development network that runs in this process. Its *shape* is the set of parameters from which
+//! its genesis and keys are derived, such as the seed and the numbers of shards and replicas.
 
 use super::state::StateDir;
 use smt_api::config::RpcConfig;
@@ -30,9 +31,9 @@ use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-/// Block cache of all stores together, bytes.
+/// The size of the block cache that all stores share, in bytes.
 const CACHE_BYTES: usize = 64 << 20;
-/// Write buffers of all stores together, bytes.
+/// The total size of all stores' write buffers, in bytes.
 const WRITE_BUFFER_BYTES: usize = 32 << 20;
 
 /// Number of ports to try if the wanted one is in use.
@@ -49,7 +50,7 @@ pub struct DevOptions {
     pub next_port: bool,
     /// Settings of the endpoints.
     pub rpc: RpcConfig,
-    /// How much of the past each replica keeps.
+    /// How much history each replica keeps.
     pub retention: Retention,
     /// The archive into which the first replica of each shard seals its epochs.
     pub archive: Option<PathBuf>,
@@ -69,13 +70,13 @@ pub enum DevError {
     Damaged {
         /// The replica.
         node: NodeId,
-        /// Its directory.
+        /// The replica's state directory.
         dir: PathBuf,
         /// The cause.
         #[source]
         source: Box<StartError>,
     },
-    /// The permission for the first start cannot be written or deleted.
+    /// The file that permits the first start cannot be written or deleted.
     #[error("cannot write to {}", .0.display())]
     FirstStart(PathBuf, #[source] std::io::Error),
     /// There is too little disk space.
@@ -128,7 +129,8 @@ pub struct DevNetwork {
     archive: Option<PathBuf>,
     disk_reserve_mib: u32,
     members: BTreeMap<NodeId, DevReplica>,
-    /// Last field, dropped last: dropping it may delete the directory.
+    /// This field must come last so that it is dropped last, because dropping it may delete the
+    /// directory.
     state: StateDir,
 }
 
@@ -141,7 +143,8 @@ impl DevNetwork {
         DevNetwork::start_with(state.shape().genesis(), options, state).await
     }
 
-    /// The same with a genesis that has the committees of the state's shape.
+    /// Starts the network like `start`, but from the given genesis. Its committees must match the
+    /// shape in `state`.
     pub(super) async fn start_with(
         genesis: Genesis,
         options: DevOptions,
@@ -196,8 +199,10 @@ impl DevNetwork {
         };
         // Bind the ports first, so that a busy port is reported before a store is created.
         let listeners = dev.bind_all(options.host, options.rpc_port, options.next_port)?;
-        // One permission covers all replicas, and outlasts a crash while their stores are created.
-        // A store that is missing later was lost.
+        // A replica may start without a store only while a file permits its first start. One such
+        // file covers all replicas here, and it stays if the process crashes while their stores are
+        // being created. Afterwards the file is deleted, and from then on a missing store counts as
+        // lost.
         let unwritable = |source| DevError::FirstStart(dir.clone(), source);
         if !shape.nodes().into_iter().any(|node| Store::exists(&dev.state.replica(node))) {
             first_start::permit(&dir).map_err(unwritable)?;
@@ -211,6 +216,8 @@ impl DevNetwork {
         Ok(dev)
     }
 
+    /// Binds one endpoint port for each replica, counting up from the port `first`. With `next`,
+    /// ports that are in use are skipped. If `first` is 0, the system chooses all ports.
     fn bind_all(&self, host: IpAddr, first: u16, next: bool) -> Result<Vec<Listener>, DevError> {
         let mut port = first;
         let mut listeners = Vec::new();
@@ -237,9 +244,11 @@ impl DevNetwork {
         Ok(listeners)
     }
 
+    /// Returns the configuration with which the replica `node` is opened and started.
     fn plan(&self, node: NodeId, listen: Multiaddr) -> StartReplica {
         let mut params = params(self.shape.epoch_ms);
-        // All shards cut at the same moment, on the same few cores.
+        // Allow at least half an epoch per view, because all shards cut at the same moment on the
+        // same few cores.
         params.view_timeout_us = params.view_timeout_us.max(params.epoch_us / 2);
         let (named, keeps_all) = (
             self.archive.clone().filter(|_| node.replica.0 == 0),
@@ -316,7 +325,7 @@ impl DevNetwork {
             (Front { listener, config: self.rpc.clone(), faucet }, opened.secrets().clone());
         let member = Member::start(opened, self.view.clone(), front, self.retention).await?;
         let listen = member.replica().swarm().listen_addr().clone();
-        // For followers that join.
+        // Publish the replica's address record, so that followers that join can find it.
         if let Some(addr) = smt_base::host::socket_addr(&listen.to_string()) {
             let peer = member.replica().swarm().local_peer();
             self.view.records.announce(
@@ -352,10 +361,12 @@ impl DevNetwork {
         }
     }
 
-    /// Waits until each running replica that may vote does so and is connected to its running
-    /// committee and its gossip partners. Replicas that have stopped voting for good only follow;
-    /// their shard works while a quorum of the others votes. Then waits for the cuts after which
-    /// replicas answer reads.
+    /// Waits until the network is ready for clients.
+    ///
+    /// Each running replica must be connected to its running committee members and gossip partners,
+    /// and must be voting. A replica that has stopped voting for good only has to be connected: its
+    /// shard works as long as a quorum of the others votes. This then waits for the first cuts,
+    /// which replicas need before they answer reads.
     ///
     /// # Errors
     /// [`DevError::NotReady`] after `patience`, or [`DevError::NoQuorum`] at once if too few
@@ -363,13 +374,13 @@ impl DevNetwork {
     pub async fn wait_ready(&self, patience: Duration) -> Result<(), DevError> {
         let deadline = after(patience);
         loop {
-            if let Some(reason) = self.hopeless() {
+            if let Some(reason) = self.lost_quorum() {
                 return Err(DevError::NoQuorum(reason));
             }
             let waiting = self.members.iter().find_map(|(node, member)| {
                 let running = member.running.as_ref()?;
                 let status = running.replica().status();
-                // The reason why it does not vote, if there is one.
+                // A stopped or paused replica is not ready, so report its reason.
                 if let Some(reason) = status.stopped.or(status.paused) {
                     return Some(format!("replica {node}: {reason}"));
                 }
@@ -401,9 +412,10 @@ impl DevNetwork {
         Ok(())
     }
 
-    /// Waits until no replica is behind, but only as long as a working shard needs for a cut. One
-    /// that has forked, or a machine that cannot keep up with so many replicas, is no reason to end
-    /// the network: its nodes tell clients that they are behind.
+    /// Waits until no replica is behind, but no longer than a healthy shard needs for a cut.
+    ///
+    /// A timeout is not an error. If a shard has forked, or the machine cannot keep up with this
+    /// many replicas, the network keeps running and its nodes tell clients that they are behind.
     async fn wait_for_cuts(&self) {
         let two_epochs =
             Duration::from_millis(u64::from(self.view.genesis.epoch_ms).saturating_mul(2));
@@ -414,9 +426,9 @@ impl DevNetwork {
         }
     }
 
-    /// The reason if a shard can never reach a quorum again, because too many replicas have stopped
-    /// voting for good.
-    fn hopeless(&self) -> Option<String> {
+    /// Returns an explanation if some shard can never reach a quorum again, because too many of its
+    /// replicas have stopped voting for good.
+    fn lost_quorum(&self) -> Option<String> {
         self.view.network.committees.iter().find_map(|committee| {
             let own = self.members.iter().filter(|(node, _)| node.shard == committee.shard());
             let retired: Vec<String> = own
@@ -466,8 +478,8 @@ impl DevNetwork {
         self.stop_replicas().await;
     }
 
-    /// Restarts all replicas from their stores if the system clock was set back, because a running
-    /// replica's time cannot go back.
+    /// Restarts all replicas from their stores if the system clock was set back. A running
+    /// replica's time never goes back, so only a restart lets it follow the system clock again.
     pub(super) async fn follow_clock(&mut self) -> Result<(), DevError> {
         if clock::is_far_ahead() {
             self.stop_replicas().await;
@@ -490,7 +502,7 @@ impl DevNetwork {
         self.view.about.prover.get_or_init(|| prover);
     }
 
-    /// The shape.
+    /// The parameters from which the network's genesis and keys are derived.
     #[must_use]
     pub fn shape(&self) -> &Shape {
         &self.shape
@@ -550,7 +562,7 @@ fn funded_accounts(shape: &Shape) -> Vec<DevelopmentAccount> {
 /// The instant after `wait`.
 fn after(wait: Duration) -> Instant {
     let now = Instant::now();
-    // Overflows only after centuries.
+    // The addition overflows only for a wait of centuries.
     now.checked_add(wait).unwrap_or(now)
 }
 

@@ -1,5 +1,5 @@
-//! The genesis of a development network: that of its shape, or one that continues a copy of another
-//! network.
+//! Creates the genesis of a development network. It is derived from the network's *shape* (seed,
+//! number of shards and so on) and, with `--from`, continues a copy of another network.
 
 use super::state::StateDir;
 use crate::run::replica_files::read_genesis;
@@ -24,8 +24,8 @@ pub(super) fn last_cut(paths: &[PathBuf]) -> anyhow::Result<Option<LastCut>> {
     Ok(Some(cut))
 }
 
-/// The shape of a copy. It has prices if the original has, and at least as many shards. `shards` is
-/// the number that the user has asked for.
+/// Adapts `shape` for a copy of the network `original`. The copy has prices if the original has
+/// them. It has as many shards as the original, unless the user has asked for a number in `shards`.
 pub(super) fn shape_of_copy(shape: Shape, shards: Option<u16>, original: &Genesis) -> Shape {
     Shape {
         shards: shards.unwrap_or(u16::try_from(original.committees.len()).unwrap_or(u16::MAX)),
@@ -35,8 +35,9 @@ pub(super) fn shape_of_copy(shape: Shape, shards: Option<u16>, original: &Genesi
     }
 }
 
-/// Returns the genesis of the network in `state`. For a new network, it first writes that genesis
-/// and its start states.
+/// Returns the genesis of the network in `state`. For a new network, this first writes the genesis
+/// file. If the network is a copy of `original`, it also writes the states from which the shards
+/// start.
 pub(super) fn prepare(state: &StateDir, original: Option<&LastCut>) -> anyhow::Result<Genesis> {
     let dir = state.genesis_dir();
     if dir.join(GENESIS_FILE).exists() {
@@ -60,7 +61,7 @@ pub(super) fn prepare(state: &StateDir, original: Option<&LastCut>) -> anyhow::R
             cut.continue_in(Genesis { limits: cut.old_genesis().limits, ..genesis })?;
         files = output_files(&genesis, &starts, cut);
     }
-    // The genesis comes last, because it marks the directory as complete.
+    // Write the genesis last, because its presence marks the directory as complete.
     for (name, bytes) in files.into_iter().chain([(GENESIS_FILE.into(), genesis.to_bytes())]) {
         let path = dir.join(name);
         let written = path

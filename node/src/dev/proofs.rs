@@ -14,17 +14,18 @@ use tokio::task::JoinHandle;
 
 /// The state of a development network's proofs. Dropping it stops the prover.
 pub(super) enum Proofs {
-    /// The network is not proven, for this reason.
+    /// No proofs are made. The text gives the reason.
     Off(String),
     /// The prover starts when these compiled circuits have appeared in the folder.
     Waiting { names: Vec<&'static str>, folder: PathBuf },
-    /// The prover runs. `circuit` is that of the global proof.
+    /// The prover is running. `circuit` names the circuit of the global proof.
     On { circuit: &'static str, prover: JoinHandle<()> },
 }
 
 impl Proofs {
-    /// Starts a prover for the endpoint at `url` if that is wanted and possible now, and tells the
-    /// network's clients.
+    /// Starts a prover for the endpoint at `url` if proofs are enabled and the circuits are
+    /// available. Unless it has to wait for circuits, it also tells the network's clients whether a
+    /// prover runs.
     pub(super) fn start(network: &DevNetwork, settings: &DevSettings, url: &str) -> Proofs {
         let provable = if settings.prove {
             child::provable(network.genesis(), settings.circuits.as_deref())

@@ -23,12 +23,12 @@ pub struct DevSettings {
     pub seed: u64,
     /// The state directory, relative to the working directory; temporary if unset.
     pub state: Option<PathBuf>,
-    /// Length of an epoch, milliseconds. 0 for a second, or as long as this machine needs for so
-    /// many replicas.
+    /// The length of an epoch, in milliseconds. 0 chooses one second, or longer if this machine
+    /// needs more time for this many replicas.
     pub epoch_ms: u32,
-    /// Number of load accounts per shard.
+    /// The number of funded accounts per shard for load tests.
     pub accounts: u32,
-    /// Balance of each load account, in base units.
+    /// The balance of each account for load tests, in base units.
     pub balance: u64,
     /// Use the limits and prices of a public network.
     pub public_limits: bool,
@@ -89,15 +89,18 @@ impl Default for DevSettings {
     }
 }
 
-/// CPU time of a replica and epoch without payments, with room for payments, milliseconds.
+/// The CPU time to allow for each replica per epoch, in milliseconds. It covers an idle epoch and
+/// leaves room for payments.
 const EPOCH_CPU_MS: u32 = 100;
 
-/// The same above 81 replicas, with room for making thousands of connections. A process that falls
+/// The CPU time to allow for each replica per epoch when there are more than 81 replicas, in
+/// milliseconds. It leaves room for opening thousands of connections, because a process that falls
 /// behind by whole epochs does not recover.
 const CROWDED_EPOCH_CPU_MS: u32 = 500;
 
 impl DevSettings {
-    /// Length of an epoch, milliseconds.
+    /// Returns the length of an epoch in milliseconds. If the setting is 0, the length is computed
+    /// from the numbers of replicas and cores.
     #[must_use]
     pub fn epoch_ms(&self) -> u32 {
         let cores = std::thread::available_parallelism()
@@ -129,7 +132,8 @@ impl Settings for DevSettings {
             return Err(Broken::new("replicas", self.replicas, rule));
         }
         check_retained(self.retain_epochs)?;
-        // Leave space for the faucets' and the printed accounts.
+        // Leave room in the genesis for the faucets' accounts and the funded accounts that `dev`
+        // prints.
         let in_all =
             u64::from(self.accounts).saturating_add(100).saturating_mul(u64::from(self.shards));
         if self.accounts > LOAD_ACCOUNTS_MAX

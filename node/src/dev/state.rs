@@ -1,4 +1,7 @@
 //! The state directory of a development network.
+//!
+//! The directory records the network's *shape*, the parameters from which its genesis is derived,
+//! so that a later start can check that its flags describe the same network.
 
 use smt_genesis::shape::Shape;
 use smt_store::{LOCK_FILE, LockFile, StoreError};
@@ -8,7 +11,7 @@ use std::{fs, io};
 
 /// The file with the network's shape. It also marks the directory as ours.
 const SHAPE_FILE: &str = "dev-network.json";
-/// The same file while the network is being deleted.
+/// The name that the shape file has while the network is being deleted.
 const DELETED_FILE: &str = "dev-network.deleted.json";
 
 /// The directory of the genesis.
@@ -21,15 +24,15 @@ const TEMPORARY: &str = "smt-dev-";
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum StateError {
-    /// Another process uses it.
+    /// Another process is using the directory.
     #[error("{dir} is in use by {holder}", dir = dir.display())]
     InUse {
         /// The directory.
         dir: PathBuf,
-        /// The process.
+        /// A description of the process that holds the lock.
         holder: String,
     },
-    /// It cannot be locked.
+    /// The directory cannot be locked.
     #[error("cannot lock {dir}", dir = dir.display())]
     Lock {
         /// The directory.
@@ -38,7 +41,7 @@ pub enum StateError {
         #[source]
         source: StoreError,
     },
-    /// It has a network of another shape.
+    /// The directory holds a network with a different shape.
     #[error("{dir} has a network of {kept}, but the flags ask for {asked}. Use another --state, or --fresh to replace it", dir = dir.display())]
     OtherShape {
         /// The directory.
@@ -48,7 +51,7 @@ pub enum StateError {
         /// The requested shape.
         asked: Shape,
     },
-    /// It has foreign files.
+    /// The directory holds files that do not belong to a development network.
     #[error("{dir} has other files and no development network; use an empty directory", dir = dir.display())]
     Foreign {
         /// The directory.
@@ -87,10 +90,12 @@ pub struct StateDir {
 }
 
 impl StateDir {
-    /// Prepares `dir` for `shape`: creates it, or checks that it has this shape. With `fresh`,
-    /// deletes an old network first. With `any_epoch`, an existing network may have epochs of
-    /// another length. Without `dir`, creates a temporary directory and deletes those of networks
-    /// that were killed.
+    /// Creates and locks `dir` for a network of `shape`, or checks that the existing network has
+    /// this shape.
+    ///
+    /// With `fresh`, an existing network is deleted first. With `any_epoch`, an existing network
+    /// may have a different epoch length. Without `dir`, this creates a temporary directory, and
+    /// deletes the temporary directories that killed networks have left behind.
     ///
     /// # Errors
     /// [`StateError`]. Nothing has changed then, unless a file operation failed.
@@ -116,7 +121,7 @@ impl StateDir {
         let dir = dir.to_owned();
         if let Some(kept) = read_shape(&dir, SHAPE_FILE)? {
             if !fresh {
-                // The nonce cannot be requested.
+                // Ignore the nonce in the comparison, because it is random and no flag sets it.
                 let epoch_ms = if any_epoch { kept.epoch_ms } else { shape.epoch_ms };
                 if kept != (Shape { nonce: kept.nonce, epoch_ms, ..shape }) {
                     return Err(StateError::OtherShape { dir, kept, asked: shape });
@@ -136,7 +141,7 @@ impl StateDir {
                 source,
             })?;
         }
-        // Also continues an interrupted deletion.
+        // Delete the old network. This also finishes a deletion that was interrupted.
         if let Some(deleted) = read_shape(&dir, DELETED_FILE)? {
             for name in replica_dirs(&deleted).into_iter().chain([GENESIS_DIR.to_owned()]) {
                 remove(&dir.join(name))?;
@@ -164,7 +169,7 @@ impl StateDir {
         &self.dir
     }
 
-    /// Whether it has an existing network.
+    /// Whether the directory already held a network when it was opened.
     #[must_use]
     pub fn is_resumed(&self) -> bool {
         self.resumed
@@ -202,7 +207,8 @@ fn sweep(parent: &Path) {
         let (name, dir) = (entry.file_name(), entry.path());
         let is_ours = name.to_string_lossy().starts_with(TEMPORARY)
             && entry.file_type().is_ok_and(|kind| kind.is_dir());
-        // A starting network locks its directory before it writes this file.
+        // A starting network locks its directory before it writes the shape file, so a directory
+        // without that file may be about to be used.
         if !is_ours || !dir.join(SHAPE_FILE).is_file() {
             continue;
         }
@@ -254,8 +260,8 @@ fn lock(dir: &Path) -> Result<LockFile, StateError> {
     })
 }
 
-/// Whether the directory has foreign files. An interrupted start leaves only a lock, or a temporary
-/// shape file.
+/// Returns whether the directory holds other files and no development network. A lock file and
+/// temporary files do not count, because an interrupted start leaves them behind.
 fn is_foreign(dir: &Path) -> bool {
     let Ok(entries) = fs::read_dir(dir) else { return false };
     let names: Vec<_> = entries.filter_map(Result::ok).map(|entry| entry.file_name()).collect();

@@ -1,4 +1,4 @@
-//! `smt-node genesis build`.
+//! `smt-node genesis build`: builds a genesis and an address book from public files.
 
 use super::{print, publish, words};
 use crate::admin::table::columns;
@@ -28,9 +28,9 @@ pub(super) struct BuildCommand {
     /// Write nothing unless the genesis has this hash, which the coordinator has announced
     #[arg(long, value_name = "HASH", value_parser = parse_digest)]
     genesis_hash: Option<Digest>,
-    /// Continue an old network from these exports, or from directories with them. Receipts among
-    /// them bring back payments that no store has. The description needs a table `[restart]`, and
-    /// --out also gets the start states and the report restart.json
+    /// Continue an old network from these exports, or from directories that hold them. You may
+    /// include receipts, to recover payments that no store has. The description needs a table
+    /// `[restart]`. The start states and the report restart.json are also written to --out
     #[arg(long, value_name = "PATH", num_args = 1..)]
     from: Vec<PathBuf>,
 }
@@ -73,7 +73,8 @@ impl BuildCommand {
         print(&parts.concat())
     }
 
-    /// The last cut of the network that the description continues, if there is one.
+    /// Executes the last cut of the old network that the description continues. Returns `None` for
+    /// a new network.
     fn last_cut(&self, description: &Description) -> anyhow::Result<Option<LastCut>> {
         if self.from.is_empty() && description.restart.is_none() {
             return Ok(None);
@@ -98,7 +99,8 @@ impl BuildCommand {
         Ok(Some(remains.last_cut(choices)?))
     }
 
-    /// Writes the files that are missing, unless one belongs to another network.
+    /// Writes the files that are missing. Fails without writing anything if a file exists with
+    /// different content.
     fn write(&self, files: &[(PathBuf, Vec<u8>)]) -> anyhow::Result<()> {
         let paths = files.iter().map(|(name, bytes)| (self.out.join(name), bytes));
         let (present, missing): (Vec<_>, Vec<_>) =
@@ -121,7 +123,8 @@ impl BuildCommand {
     }
 }
 
-/// Each operator with the fingerprint of its file, and the replicas that got no seat.
+/// Formats a table of the operators, with each one's fingerprint, number of seats, and key files
+/// that got no seat.
 fn operators(description: &Description, book: &AddressBook) -> String {
     let row = |(operator, _): &(Operator, PathBuf)| {
         let seats =

@@ -1,4 +1,5 @@
-//! `smt-node genesis --seed`: a development network of separate processes.
+//! `smt-node genesis --seed`: writes the files of a development network whose replicas run as
+//! separate processes.
 
 use super::{print, publish, words};
 use anyhow::{Context, bail, ensure};
@@ -19,10 +20,11 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// Interval between progress reports on a terminal, and elsewhere, where each report adds a line.
+/// The intervals between progress reports: the first for a terminal, and the second for a log,
+/// where each report adds a line.
 const PROGRESS: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(5)];
 
-/// Replicas that share an address at most: each takes two of its ports.
+/// The maximum number of replicas that share one IP address. Each takes two ports.
 const PER_HOST_MAX: usize = 6_561;
 
 #[derive(Debug, Args)]
@@ -80,12 +82,13 @@ pub(super) struct Development {
     /// without prices]
     #[arg(long, value_name = "N")]
     fuel_per_second: Option<u64>,
-    /// Bytes that they may store in a second [default: 4194304; five times as much without prices]
+    /// Bytes that the objects of a shard may store in a second [default: 4194304; five times as
+    /// much without prices]
     #[arg(long, value_name = "N")]
     bytes_per_second: Option<u64>,
     /// Address or host name of all replicas, or a list with one for each, shard by shard. A replica
-    /// with a host name listens on all addresses of its machine. After 6561 replicas the ports
-    /// begin again, and a single IPv4 address is counted up.
+    /// with a host name listens on all addresses of its machine. After every 6561 replicas the
+    /// ports start over, and a single IPv4 address is incremented.
     #[arg(long, value_name = "HOST,…", value_delimiter = ',', default_value = "127.0.0.1")]
     host: Vec<String>,
     /// Port of the first replica. Each replica takes two ports: one for peers and the next one for
@@ -200,7 +203,9 @@ impl Development {
         Ok(Wanted { is_public, fuel_per_second, bytes_per_second, fee, unit_price, units_max })
     }
 
-    /// Where each of `count` replicas listens.
+    /// Assigns a host and a port to each of `count` replicas. The ports start over after
+    /// `PER_HOST_MAX` replicas. If the user gave a single IPv4 address, each such lap uses the next
+    /// address.
     fn hosts(&self, count: usize) -> anyhow::Result<Vec<Host>> {
         let ports = |lap: u32| {
             (self.base_port..u16::MAX).step_by(2).take(PER_HOST_MAX).map(move |port| (lap, port))
@@ -264,7 +269,7 @@ fn report(
     Ok(text + &words::start(genesis, out, &format!("{dir}/{KEYS_DIR}/{first}")))
 }
 
-/// `ADDRESS=AMOUNT`
+/// Parses `ADDRESS=AMOUNT`.
 fn named_account(text: &str) -> anyhow::Result<(Address, Amount)> {
     let (address, amount) = text.split_once('=').context("expected ADDRESS=AMOUNT")?;
     let address = key_address(address, NetworkKind::Development).map_err(anyhow::Error::msg)?;
@@ -272,7 +277,8 @@ fn named_account(text: &str) -> anyhow::Result<(Address, Amount)> {
     Ok((address, Amount(amount)))
 }
 
-/// Reports progress on standard error: on a terminal, one line that changes.
+/// Returns a callback that reports progress on standard error. On a terminal, it overwrites one
+/// line.
 fn progress(started: Instant) -> impl FnMut(&str, u64, u64) {
     let terminal = std::io::stderr().is_terminal();
     let [short, long] = PROGRESS;

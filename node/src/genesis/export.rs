@@ -1,4 +1,5 @@
-//! `smt-node genesis export`.
+//! `smt-node genesis export`: exports the stores of stopped nodes, from which a new genesis can
+//! continue their network.
 
 use super::print;
 use crate::admin::check::owner;
@@ -18,7 +19,7 @@ const CACHE_BYTES: usize = 64 << 20;
 
 #[derive(Debug, Args)]
 pub(super) struct ExportCommand {
-    /// The state directory of a stopped replica or follower. Several may follow each other
+    /// The state directory of a stopped replica or follower. You can list several
     #[arg(long, value_name = "DIR", required = true, num_args = 1..)]
     state: Vec<PathBuf>,
     /// The genesis file of the network that has stopped
@@ -46,7 +47,8 @@ impl ExportCommand {
                 .map_err(|text| anyhow!("{} has a store {text}", state.display()))?;
             let disk = Disk::new(Arc::new(store));
             let export = Export::read(&disk, &network, node, credit_bytes);
-            // A row that cannot be read looks like one that is absent.
+            // An unreadable row looks like a missing one to `Export::read`, so check for a storage
+            // error first.
             disk.failure()
                 .map_or(Ok(()), Err)
                 .with_context(|| format!("reading {}", state.display()))?;
@@ -55,8 +57,8 @@ impl ExportCommand {
             let seat =
                 if node.is_follower() { "follower".to_owned() } else { node.replica.to_string() };
             let bytes = export_file(&genesis, &export);
-            // Several followers, and a seat's old and new machine, may all contribute. The hash
-            // keeps their files apart.
+            // Several followers, or a seat's old and new machine, may export the same shard. The
+            // hash in the file name keeps their files apart.
             let hash =
                 hex::encode(blake3::hash(&bytes).as_bytes().first_chunk::<4>().unwrap_or(&[0; 4]));
             let path = self.out.join(format!("{}-{seat}-{hash}.export", node.shard));

@@ -1,4 +1,5 @@
-//! `smt-node genesis operator`.
+//! `smt-node genesis operator`: generates an operator's secret keys, and the public file that
+//! offers them for a new network.
 
 use super::{print, publish, words};
 use anyhow::{Context as _, anyhow, ensure};
@@ -53,7 +54,7 @@ impl OperatorCommand {
         let operator = Operator::sign(self.name.clone(), &replicas)
             .context("making the replicas' identities")?;
         check_distinct(&[(operator.clone(), public.clone())])?;
-        // The keys first, so that no public file offers keys that are lost.
+        // Write the keys first, so that a public file never offers keys that were not saved.
         durable::make_dir(&dir).with_context(|| format!("making {}", dir.display()))?;
         let mut text = format!("fingerprint {}\n", words::fingerprint(&operator));
         for ((path, keys), (host, _)) in files.iter().zip(&replicas) {

@@ -1,4 +1,5 @@
-//! A genesis in words. Each part but the first begins with an empty line.
+//! Describes a genesis in text for the user. Each function returns one section, and every section
+//! but the first begins with an empty line.
 
 use crate::admin::table::columns;
 use smt_base::host::socket_addr;
@@ -20,15 +21,15 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-/// Accounts that are listed with their balances.
+/// The maximum number of accounts that are listed with their balances.
 const ACCOUNTS_MAX: usize = 20;
 
-/// What operators compare to know that they have the same operator file.
+/// Returns the fingerprint that operators compare to confirm that they have the same operator file.
 pub(super) fn fingerprint(operator: &Operator) -> Fingerprint {
     Fingerprint::of(operator.digest().as_bytes())
 }
 
-/// Hash, kind, shape, money and proofs.
+/// Describes the network's genesis hash, kind, shards, money and proofs.
 pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String> {
     let kind = match genesis.kind() {
         NetworkKind::Development => {
@@ -114,7 +115,7 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
     Ok(columns(&rows.into_iter().chain(continued).collect::<Vec<_>>()))
 }
 
-/// Where the old shards have ended, and what the last cut has done.
+/// Describes a restart: the epoch at which each old shard ended, and what the last cut did.
 pub(crate) fn restart(report: &Report) -> String {
     let row = |end: &ShardEnd| {
         let seats: Vec<String> =
@@ -145,7 +146,7 @@ pub(crate) fn restart(report: &Report) -> String {
     format!("\n{}{}\n", columns(&rows), lines.join("\n"))
 }
 
-/// What the limits bound.
+/// Describes the network's limits, and the bounds on resources that follow from them.
 pub(super) fn limits(genesis: &Genesis) -> String {
     format!(
         "\nlimits\n{}{}",
@@ -154,7 +155,7 @@ pub(super) fn limits(genesis: &Genesis) -> String {
     )
 }
 
-/// The largest balances, and the accounts that collect fees.
+/// Lists the largest balances, and the accounts that collect fees.
 pub(super) fn accounts(genesis: &Genesis) -> String {
     if genesis.predecessor.is_some() {
         return String::new();
@@ -192,8 +193,8 @@ pub(super) fn accounts(genesis: &Genesis) -> String {
     format!("\n{}{}", columns(&rows), more.unwrap_or_default())
 }
 
-/// Each seat with its key, and with its operator and address if the book has them. Then who could
-/// stop or fork a shard.
+/// Lists each seat with its key, and with its operator and address if the address book has them.
+/// The list ends with warnings about any operator who could stop or fork a shard alone.
 pub(super) fn seats(genesis: &Genesis, book: Option<&AddressBook>) -> String {
     let holders = book.map(|book| &book.holders).filter(|holders| !holders.is_empty());
     let heading =
@@ -228,7 +229,7 @@ pub(super) fn seats(genesis: &Genesis, book: Option<&AddressBook>) -> String {
     format!("\n{}{risks}{}", columns(&rows), book.and_then(unreachable).unwrap_or_default())
 }
 
-/// How to start a replica with this key file.
+/// Explains how to start a replica with the key file `keys`.
 pub(super) fn start(genesis: &Genesis, dir: &Path, keys: &str) -> String {
     let retain = Bounds::of(genesis)
         .map(|bounds| format!(" --retain-bytes {}", bounds.retention()))
@@ -242,7 +243,8 @@ pub(super) fn start(genesis: &Genesis, dir: &Path, keys: &str) -> String {
     )
 }
 
-/// Who could stop or fork which shards alone, in committees of `size`.
+/// Describes which operators could stop or fork which shards alone, given committees of `size`
+/// seats.
 fn risks(holders: &BTreeMap<NodeId, Holder>, size: usize) -> String {
     let mut alike: BTreeMap<_, Vec<String>> = BTreeMap::new();
     for ((power, name), shards) in
@@ -287,7 +289,7 @@ fn risks(holders: &BTreeMap<NodeId, Holder>, size: usize) -> String {
     format!("\n{}\n", lines.join("\n"))
 }
 
-/// A warning if some replicas have a loopback address and others do not.
+/// Returns a warning if some replicas have a loopback address and others do not.
 fn unreachable(book: &AddressBook) -> Option<String> {
     let is_loopback = |text: String| {
         socket_addr(&text).map_or(text.contains("/localhost/"), |addr| addr.ip().is_loopback())
@@ -301,7 +303,8 @@ fn unreachable(book: &AddressBook) -> Option<String> {
     })
 }
 
-/// Whether the fee accounts are the ones for which no key exists.
+/// Returns whether fees are burned, which is the case if they go to the default accounts for which
+/// no key exists.
 fn burns_fees(genesis: &Genesis) -> bool {
     let empty = Genesis::development(
         genesis.network,
@@ -316,7 +319,7 @@ fn count(number: usize, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
-/// `a, b and c`
+/// Joins words as in `a, b and c`.
 fn list(words: &[String]) -> String {
     match words {
         [rest @ .., last] if !rest.is_empty() => format!("{} and {last}", rest.join(", ")),

@@ -2,7 +2,8 @@
 
 use super::endpoint::{self, Verified};
 use super::progress::Progress;
-use crate::run::cli::{RPC_DEFAULT, run_observed};
+use crate::run::addresses::RPC_DEFAULT;
+use crate::run::cli::run_observed;
 use crate::run::{RunCommand, RunSettings, admission};
 use crate::wallet::choice::wallet_dir;
 use crate::wallet::cli::parse_digest;
@@ -27,20 +28,20 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-/// History that a joined node keeps unless it is told otherwise, bytes.
+/// The default amount of history that a joined node keeps, in bytes.
 const RETAIN_BYTES: u64 = 4 << 30;
 
 /// Join a network with an endpoint's URL and the genesis hash, and run a follower.
 ///
 /// Only the hash is trusted, so get it from the network's founders and not from the endpoint. The
 /// follower only makes outgoing connections, so it works behind NAT. The network is also saved in
-/// the wallet, as its default if it has none.
+/// the wallet, and becomes the default if the wallet has none.
 ///
-/// This is `smt-node run` with other defaults, and it takes the same flags and settings. --state is
-/// a directory in ~/.local/share/smt/nodes, --follow is a random shard, --rpc is 127.0.0.1:9401 or
-/// a free port, and --retain-bytes is 4GiB. The same command starts the node again, even while the
-/// endpoint is down. With --keys from `smt-node seat request`, it asks for a seat in the shard that
-/// it follows.
+/// This is `smt-node run` with different defaults, and it takes the same flags and settings.
+/// --state is a directory in ~/.local/share/smt/nodes, --follow is a random shard, --rpc is
+/// 127.0.0.1:9401 or a free port, and --retain-bytes is 4GiB. The same command restarts the node,
+/// even while the endpoint is down. With --keys from `smt-node seat request`, the node asks for a
+/// seat in the shard that it follows.
 #[derive(Debug, Args)]
 pub struct JoinCommand {
     /// Any endpoint of the network, such as https://testnet.example.org
@@ -61,7 +62,7 @@ pub struct JoinCommand {
 }
 
 impl JoinCommand {
-    /// The settings that the user has given. `log` is the value of the global flag --log.
+    /// Loads the settings that the user has given. `log` is the value of the global flag --log.
     ///
     /// # Errors
     /// [`ConfigError`].
@@ -72,7 +73,7 @@ impl JoinCommand {
     /// Runs until interrupted.
     ///
     /// # Errors
-    /// The endpoint is of no use or of another network, or an error of `smt-node run`.
+    /// The endpoint is unusable or belongs to another network, or `smt-node run` fails.
     pub fn run(self, layered: &Layered<RunSettings>) -> anyhow::Result<ExitCode> {
         let mut settings = layered.settings().clone();
         let state = match &settings.state {
@@ -120,7 +121,8 @@ impl JoinCommand {
         if ["retain_bytes", "retain_epochs"].iter().all(|key| layered.origin(key) == "default") {
             settings.retain_bytes = RETAIN_BYTES;
         }
-        // The address book has the port of a replica.
+        // Use a free port if the default one is busy. With an address book, leave the port unset,
+        // because the book names it.
         if settings.rpc_addr.is_none()
             && settings.address_book.is_none()
             && TcpListener::bind(RPC_DEFAULT).is_err()
@@ -129,8 +131,9 @@ impl JoinCommand {
         }
         (settings.genesis, settings.state) = (Some(kept_file), Some(state));
 
-        // The wallet can use the given endpoint at once. The node's own comes first as soon as its
-        // port is known.
+        // The network is saved in the wallet twice. Save it now, so that the wallet can use the
+        // given endpoint at once. As soon as this node's own port is known, save it again with this
+        // node as the first endpoint.
         let mut unsaved =
             self.save_in_wallet(&verified, None).inspect(|saved| say(saved)).map(|_| verified);
         let mut progress = Progress::new(&settings.bootnodes);
@@ -149,7 +152,9 @@ impl JoinCommand {
             .with_context(|| format!("{} is not this network's genesis", file.display()))
     }
 
-    /// Returns a line for the user. A failure is only a warning, because the node needs no wallet.
+    /// Saves the network and its endpoints in the wallet. `own` is this node's endpoint, which is
+    /// listed first if it is known. Returns a line for the user. A failure only prints a warning,
+    /// because the node needs no wallet.
     fn save_in_wallet(&self, verified: &Verified, own: Option<SocketAddr>) -> Option<String> {
         let own = own.map(|mut addr| {
             if addr.ip().is_unspecified() {
@@ -189,8 +194,8 @@ fn describe(Verified { genesis, hash, .. }: &Verified, state: &Path) -> anyhow::
     Ok(())
 }
 
-/// The shard that the store in `state` follows. For a new node a random one, which spreads the
-/// followers over the committees.
+/// Returns the shard that the store in `state` follows. A new node gets a random shard, which
+/// spreads followers over the committees.
 fn shard(verified: &Verified, state: &Path) -> anyhow::Result<ShardAddress> {
     let (identity, random) = (Store::identity(state)?, RandomState::new());
     let is_followed = |shard| {

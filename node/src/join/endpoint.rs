@@ -16,7 +16,7 @@ use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::{Canonical as _, Digest, Genesis, RealChecker, ShardAddress};
 use std::collections::BTreeSet;
 
-/// Most replicas to start from. The node stays connected to them.
+/// The maximum number of replicas to use as bootnodes. The node stays connected to them.
 const BOOTNODES_MAX: usize = 8;
 
 /// A genesis with the hash that the user has given.
@@ -38,11 +38,11 @@ impl Verified {
     }
 }
 
-/// The genesis with this hash: the one that the node has `kept`, the `given` one, or else the
-/// endpoint's.
+/// Returns the genesis with this hash. It prefers the one that the node has `kept` from an earlier
+/// run, then the one `given` by the user, and then the endpoint's.
 ///
-/// An endpoint of another network is an error only at the first start, so that no endpoint can keep
-/// a node from restarting.
+/// An endpoint that belongs to another network is an error only at the first start, so that no
+/// endpoint can keep a node from restarting.
 pub(super) fn genesis(
     url: &str,
     reply: Result<GenesisReply, ClientError>,
@@ -57,6 +57,8 @@ pub(super) fn genesis(
     kept.or(given).map_or_else(|| fetched(url, reply, hash), Ok)
 }
 
+/// Fails if the endpoint reports a genesis hash other than `hash`. An endpoint that has not
+/// answered passes this check.
 fn check_claim(
     url: &str,
     reply: &Result<GenesisReply, ClientError>,
@@ -88,7 +90,8 @@ fn fetched(
         .with_context(|| format!("{url} has sent a false genesis; use another endpoint"))
 }
 
-/// Addresses of replicas, signed by themselves. Those of `shard` come first.
+/// Fetches the addresses of replicas, and keeps those that the replica itself has signed. Replicas
+/// of `shard` come first.
 pub(super) fn bootnodes(
     client: &Client,
     of: &Verified,
@@ -114,8 +117,10 @@ pub(super) fn bootnodes(
     Ok(chosen)
 }
 
-/// The records with a valid signature. `learn_seats` adds a shard's hand-overs to `roster`; after
-/// it has failed, it is not called again.
+/// Decodes address records and returns those with a valid signature.
+///
+/// The callback `learn_seats` fetches a shard's hand-overs and adds them to `roster`. Once it has
+/// failed for one shard, it is not called for the others.
 fn signed_records(
     records: &[HexBytes],
     hash: Digest,
@@ -125,7 +130,8 @@ fn signed_records(
     let decode = |bytes: &HexBytes| SignedRecord::from_bytes(&bytes.0, RECORD_BYTES_MAX).ok();
     let records: Vec<SignedRecord> = records.iter().take(PAGE_MAX).filter_map(decode).collect();
     let check = |signed: &SignedRecord| signed.check(hash, roster, true);
-    // Their seats may have got new keys since genesis.
+    // A signature may fail because the seat has changed keys since genesis, so fetch the hand-overs
+    // of those shards and check again.
     let unknown =
         records.iter().filter(|signed| matches!(check(signed), Err(RecordError::Signature(_))));
     let shards: BTreeSet<ShardAddress> = unknown.map(|signed| signed.record.node.shard).collect();
@@ -133,12 +139,15 @@ fn signed_records(
     records.into_iter().filter(|signed| check(signed).is_ok()).map(|signed| signed.record).collect()
 }
 
+/// Chooses the replicas to use as bootnodes, preferring those of `shard`, and returns their
+/// addresses.
 fn choose(mut records: Vec<AddressRecord>, shard: ShardAddress) -> Vec<PeerAddr> {
     // A loopback address helps only if the whole network runs on this machine.
     if records.iter().any(|record| record.is_plain(false)) {
         records.retain(|record| record.is_plain(false));
     }
-    // The newest record of each replica, and all shards in turn.
+    // Keep the newest record of each replica. List `shard` first, and then alternate between the
+    // other shards.
     records.sort_by_key(|record| {
         (record.node.shard != shard, record.node.replica, record.node, !record.sequence)
     });

@@ -1,5 +1,5 @@
-//! Reports on standard error how far a joining node is: a bar on a terminal, and otherwise a line
-//! now and then.
+//! Reports a joining node's progress on standard error, as a bar on a terminal and as occasional
+//! lines elsewhere.
 
 use smt_api::schema::Readiness;
 use smt_base::output::{duration, overwrite, say};
@@ -9,13 +9,14 @@ use std::time::{Duration, Instant};
 
 const BAR_CELLS: usize = 20;
 
-/// Characters of a line on a terminal. A longer one might wrap, and then could not be overwritten.
+/// The maximum length of a line on a terminal, in characters. A longer line might wrap, and then
+/// could not be overwritten.
 const LINE_MAX: usize = 79;
 
 /// Shortest interval between lines in a log.
 const LOG_PAUSE: Duration = Duration::from_secs(2);
 
-/// A node that has reached no quorum for so long gets advice.
+/// How long the node may be without a quorum before the user gets advice.
 const ALONE: Duration = Duration::from_secs(15);
 
 pub(super) struct Progress {
@@ -23,7 +24,7 @@ pub(super) struct Progress {
     is_terminal: bool,
     /// The last line, and when it was written.
     shown: Option<(String, Instant)>,
-    /// For a node that cannot connect. It is given once.
+    /// Advice for the case that the node cannot connect. It is `None` once it has been printed.
     advice: Option<String>,
     is_done: bool,
 }
@@ -46,7 +47,7 @@ impl Progress {
         }
     }
 
-    /// Reports the node's state, until it has been ready once.
+    /// Reports the node's state. Does nothing once the node has become ready.
     pub(super) fn report(&mut self, member: &Member) {
         if self.is_done {
             return;
@@ -71,7 +72,7 @@ impl Progress {
         });
     }
 
-    /// Writes a line that stays.
+    /// Prints a line that later progress reports do not overwrite.
     fn keep(&self, line: &str) {
         if self.is_terminal {
             overwrite("");

@@ -1,4 +1,11 @@
 //! The command line of `smt-node light`.
+//!
+//! A proof file holds a recursive proof of the network's state. That state consists of one header
+//! for each shard. The headers can differ in age, so the proof also states the time of the *oldest
+//! header*.
+//!
+//! The file may also hold a *path*, a Merkle proof that leads from the proven root through one
+//! shard's header to an account, a payment or an entry of an object's state.
 
 use super::fetch::{Fetch, fetch};
 use super::file::{path_of, read, refused};
@@ -41,12 +48,14 @@ pub struct LightCommand {
 enum Action {
     /// Check a proof file against a genesis hash, offline
     Verify(Verify),
-    /// Fetch a node's newest proof, on request with an account, a payment or a value in a shared
+    /// Fetch a node's newest proof, optionally with an account, a payment or a value in a shared
     /// object
     Fetch(Fetch),
-    /// Check that an account has lost no more between two proofs than it has paid. Works offline
-    /// with two files of the account and one of each payment that it has made. Fetch the later file
-    /// --after the earlier one, and the payments --after the later one
+    /// Check offline that an account has lost no more between two proofs than it has paid.
+    ///
+    /// You need an earlier and a later proof file of the account, and one file for each payment
+    /// that it has made in between. Fetch the later file --after the earlier one, and the payments
+    /// --after the later one
     Audit(Audit),
     /// Convert a proof to proof.json, public.json and verification_key.json for snarkjs
     Export(Export),
@@ -57,9 +66,9 @@ struct Verify {
     /// The proof file
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// Also demand that the file continues this earlier file of the same shard: no payment or
+    /// Also require that the file continues this earlier file of the same shard: no payment or
     /// operation of the earlier state is missing, and the committee descends from the earlier one.
-    /// Fetch the file with the same flag
+    /// The file must have been fetched with the same flag
     #[arg(long, value_name = "OLD")]
     after: Option<PathBuf>,
     /// The genesis hash, from a source you trust [default: that of the chosen network]
@@ -79,9 +88,9 @@ struct Audit {
     /// between, in any order
     #[arg(value_name = "FILE", num_args = 2..)]
     files: Vec<PathBuf>,
-    /// The network's genesis file, which names the fee of each payment. It may come from anybody:
-    /// it is checked against the genesis hash. Needed only with --key or --development: without it,
-    /// fees then count as lost money
+    /// The network's genesis file, which states the fee of each payment. It may come from anybody,
+    /// because it is checked against the genesis hash. You need it only with --key or
+    /// --development, where fees would otherwise count as lost money
     #[arg(long, value_name = "FILE")]
     genesis_file: Option<PathBuf>,
     /// The genesis hash, from a source you trust [default: that of the chosen network]
@@ -125,7 +134,8 @@ struct Export {
     kind: Kind,
 }
 
-/// Which key proofs are checked with: by default, the one in the wallet's copy of the genesis.
+/// The flags that choose the verifying key. The default is the key in the wallet's copy of the
+/// genesis.
 #[derive(Debug, Args)]
 #[group(multiple = false)]
 struct Kind {
@@ -138,10 +148,11 @@ struct Kind {
     development: bool,
 }
 
-/// Age from which a state is called old, seconds. Proofs normally follow each other within minutes.
+/// The age, in seconds, from which the user is warned that a state is old. New proofs normally
+/// appear within minutes.
 const OLD_S: u64 = 3600;
 
-/// The end of the year 9999, microseconds. Later dates cannot be formatted.
+/// The end of the year 9999, in microseconds since 1970. Later dates cannot be formatted.
 const DATE_US_MAX: u64 = 253_402_300_799_000_000;
 
 impl LightCommand {
@@ -167,12 +178,12 @@ fn light_key(file: &Path) -> Result<LightKey, Failure> {
     LightKey::checked(&VerifyingKeys::split(&bytes).ok_or_else(other)?).map_err(refused)
 }
 
-/// A network's own keys; `None` stands for the built-in ones.
+/// A network's own verifying keys, or `None` for the built-in development keys.
 type Key = Option<LightKey>;
 
 impl Kind {
-    /// The key that the flags name. Without them, the key of a network that the wallet has pinned,
-    /// and that network.
+    /// Returns the verifying key that the flags select. Without such flags, it returns the key of a
+    /// network that the wallet has pinned, together with that network.
     fn key(
         &self,
         choice: &Choice,
@@ -198,7 +209,7 @@ impl Kind {
     }
 }
 
-/// Checks files for one network.
+/// Verifies proof files against one network's genesis hash and key.
 struct Checker {
     genesis: Digest,
     key: Key,
@@ -250,7 +261,8 @@ impl Checker {
         })
     }
 
-    /// Checks a file that must have a path. Also returns the time of its proof's oldest header.
+    /// Verifies a file that must contain a path. Returns the path and the time of the proof's
+    /// oldest header, in microseconds.
     fn path(&self, file: &Path) -> Result<(smt_verify::Path, u64), Failure> {
         let verified = self
             .verify(&read(file)?)
@@ -262,10 +274,11 @@ impl Checker {
         self.key.as_ref().map_or(Trust::Everybody, |key| key.trust)
     }
 
-    /// An address of the network that a path belongs to.
+    /// Formats an address with the prefix of the network that `path` belongs to.
     fn address(&self, path: &smt_verify::Path, address: &[u8; 32]) -> String {
         let hrp = match NetworkKind::of_number(NetworkId(path.header.network)) {
-            // Built-in keys are for development networks, and these have no other key.
+            // The built-in keys are used by development networks only, and those never have a key
+            // of their own.
             _ if self.key.is_none() => Hrp::Dev,
             NetworkKind::Test => Hrp::Test,
             NetworkKind::Value | NetworkKind::Development => Hrp::Main,
@@ -273,7 +286,7 @@ impl Checker {
         Address(*address).to_bech32(hrp)
     }
 
-    /// Describes what a path proves, for people and for programs.
+    /// Describes what a path proves. Returns the text, and the name and value of the JSON field.
     fn describe(&self, path: &smt_verify::Path) -> (String, &'static str, Value) {
         match &path.shown {
             Shown::Account(Account { address, epoch, entry }) => {
@@ -332,8 +345,9 @@ impl Checker {
     }
 }
 
-/// A report about a proof, which ends with whom its reader trusts.
-fn trusting(trust: Trust, human: String, mut json: Value) -> Report {
+/// Builds the report about a proof. It adds a line that says whom the user has to trust not to have
+/// forged the proof, which depends on who made the proving key.
+fn report_with_trust(trust: Trust, human: String, mut json: Value) -> Report {
     if let Some(json) = json.as_object_mut() {
         json.insert("trust".to_owned(), trust.as_str().into());
         json.insert("forgeable".to_owned(), (trust == Trust::Everybody).into());
@@ -341,7 +355,7 @@ fn trusting(trust: Trust, human: String, mut json: Value) -> Report {
     Report::new(format!("{human}\n{trust}"), json)
 }
 
-/// Bytes of an object's state for people: a text in quotes if they are one, otherwise hex.
+/// Formats bytes of an object's state as quoted text if they are UTF-8, and as hex otherwise.
 fn text(bytes: &[u8]) -> String {
     str::from_utf8(bytes).map_or_else(|_| hex::encode(bytes), |text| format!("{text:?}"))
 }
@@ -386,19 +400,19 @@ fn verify(choice: &Choice, flags: &Verify) -> Result<Report, Failure> {
         );
     }
     lines.extend(warning.map(str::to_owned));
-    Ok(trusting(checker.trust(), lines.join("\n"), json))
+    Ok(report_with_trust(checker.trust(), lines.join("\n"), json))
 }
 
-/// The warning for a file of which either date is old.
+/// Returns a warning if the shard's header (`time_us`) or the proof's oldest header is old.
 fn age_warning(time_us: u64, oldest_us: u64) -> Option<&'static str> {
     let sums = "the oldest header is old, and the sums of money are only as recent as it";
     Date::of(time_us).warning.or(Date::of(oldest_us).warning.and(Some(sums)))
 }
 
-/// A date of a file, by this machine's clock.
+/// A time from a proof file, formatted with its age according to this machine's clock.
 struct Date {
     text: String,
-    /// Set unless the state is known to be recent.
+    /// A warning if the time is old, or is that of the genesis.
     warning: Option<&'static str>,
 }
 
@@ -505,10 +519,10 @@ fn audit(choice: &Choice, flags: &Audit) -> Result<Report, Failure> {
         "fees": fee.map(|_| fees.to_string()),
         "before": before, "after": after, "old": warning.is_some(),
     });
-    Ok(trusting(checker.trust(), lines.join("\n"), json))
+    Ok(report_with_trust(checker.trust(), lines.join("\n"), json))
 }
 
-/// The fee that the genesis with this hash names.
+/// Reads the fee per payment from a genesis file, which must have this hash.
 fn fee_of(file: &Path, hash: Digest) -> Result<u64, Failure> {
     let bytes =
         durable::read(file, MAX_GENESIS_BYTES).map_err(|error| Failure::file(file, &error))?;
@@ -542,5 +556,5 @@ fn export(choice: &Choice, flags: &Export) -> Result<Report, Failure> {
          {0}/public.json {0}/proof.json",
         flags.out.display()
     );
-    Ok(trusting(trust, human, json!({ "out": flags.out.display().to_string() })))
+    Ok(report_with_trust(trust, human, json!({ "out": flags.out.display().to_string() })))
 }

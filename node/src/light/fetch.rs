@@ -1,5 +1,9 @@
-//! `smt-node light fetch`: assembles a proof file from a node's answers. It trusts them;
-//! `light verify` does not.
+//! `smt-node light fetch`: assembles a proof file from a node's answers. It does not verify the
+//! proof, which is left to `light verify`.
+//!
+//! A file holds the proof of the network's state and optionally a *path* from the proven root to an
+//! account, a payment or a value. With `--after`, it also holds a *link* from an earlier file's
+//! shard header to this file's.
 
 use super::file::{path_of, read, refused};
 use crate::object::cli::Signer;
@@ -30,15 +34,16 @@ pub(super) struct Fetch {
     /// Include a value in the state of this shared object in the proof file
     #[arg(long, value_name = "ADDRESS", requires = "entry", conflicts_with_all = ["account", "payment"])]
     object: Option<String>,
-    /// The key of that value, a text
+    /// The key of the object's value, as text
     #[arg(long, value_name = "TEXT", requires = "object", group = "entry")]
     key: Option<String>,
-    /// The key of that value in hex, as `object state --json` lists it for a program's fields and
-    /// rows
+    /// The key of the object's value in hex, as `object state --json` lists it for a program's
+    /// fields and rows
     #[arg(long, value_name = "HEX", requires = "object", group = "entry", value_parser = |text: &str| hex::decode(text).map(HexBytes))]
     key_hex: Option<HexBytes>,
     /// Include a link to this earlier file of the same shard, for `light verify --after` and
-    /// `light audit`. By default, fetch the account, payment or value that it shows
+    /// `light audit`. By default, the new file covers the same account, payment or value as the
+    /// earlier one
     #[arg(long, value_name = "OLD")]
     after: Option<PathBuf>,
     /// File to write
@@ -48,7 +53,7 @@ pub(super) struct Fetch {
     signer: Signer,
 }
 
-/// What a file's path leads to.
+/// The account, payment or value that a proof file is about.
 enum Subject {
     Account(AddressText),
     Payment(Hex32),
@@ -63,7 +68,7 @@ fn invalid(error: impl std::fmt::Display) -> Failure {
     Failure::text(Exit::Failed, "not_fetched", format!("the node's answer is invalid: {error}"))
 }
 
-/// The prefix of the node's addresses.
+/// Asks the node for its network's address prefix.
 fn prefix(client: &Client) -> Result<Hrp, Failure> {
     let prefix = client.call::<methods::GetNodeInfo>(&Empty {}).map_err(failed)?.address_prefix;
     Hrp::parse(&prefix).ok_or_else(|| invalid("it has an unknown address prefix"))
@@ -105,7 +110,7 @@ impl Subject {
         })
     }
 
-    /// The newest proof with the path to it.
+    /// Fetches the newest proof, together with the path to this subject.
     fn fetch(self, client: &Client) -> Result<Vec<u8>, Failure> {
         let light = match self {
             Subject::Account(address) => {
@@ -145,7 +150,7 @@ pub(super) fn fetch(
         return Err(Failure::text(Exit::Failed, "not_fetched", text));
     }
     let client = Client::new(choice.remote(rpc)?.url()?);
-    // Asked first in any case: its errors say why a network has no proof.
+    // Always request the global proof first, because its errors explain why a network has no proof.
     let newest = client.call::<methods::GetGlobalProof>(&Empty {}).map_err(failed)?;
     let subject = match (Subject::of_flags(choice, flags, &client)?, &earlier) {
         (None, Some(earlier)) => Some(Subject::of_file(&earlier.shown, &client)?),
@@ -159,7 +164,9 @@ pub(super) fn fetch(
         }
     }
     let mut bytes = subject.map_or(Ok(newest.bundle.0), |subject| subject.fetch(&client))?;
-    // A path comes from a replica of its shard, whose proof may be another than this node's.
+    // Take the proven state from the fetched bytes, not from `newest`. A path is served by a
+    // replica of the subject's shard, together with that replica's newest proof, which may differ
+    // from this node's.
     let (state, path) = split(&bytes).map_err(invalid)?;
     if let Some(earlier) = earlier {
         let later = smt_verify::verify_path(path, &state.global_root).map_err(invalid)?;
@@ -184,13 +191,13 @@ pub(super) fn fetch(
     ))
 }
 
-/// The state that a file claims, and the bytes after its proof.
+/// Splits a file into the state that it claims and the bytes that follow the proof.
 fn split(file: &[u8]) -> Result<(State, &[u8]), smt_verify::Malformed> {
     let (proof, path) = file.split_at_checked(PROOF_FILE_BYTES).unwrap_or((file, &[]));
     Ok((ProofFile::from_bytes(proof)?.state, path))
 }
 
-/// The path of the file that `--after` names. Its proof is not checked.
+/// Reads the path in the file that `--after` names, without verifying the file's proof.
 fn earlier(file: &Path) -> Result<smt_verify::Path, Failure> {
     let bytes = read(file)?;
     let (state, path) =
@@ -198,7 +205,7 @@ fn earlier(file: &Path) -> Result<smt_verify::Path, Failure> {
     path_of(file, smt_verify::verify_path(path, &state.global_root).ok())
 }
 
-/// The link between two headers.
+/// Fetches the link that proves that the header `later` continues `earlier`.
 fn link(client: &Client, earlier: &Header, later: &Header) -> Result<Vec<u8>, Failure> {
     if !earlier.is_of_same_shard(later) {
         let text = "the earlier file is about another shard or network; only states of one shard \

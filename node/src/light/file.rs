@@ -1,4 +1,4 @@
-//! What the commands share: reading proof files and hashes, and refusing them.
+//! Helpers that the `light` commands share for reading and rejecting proof files.
 
 use smt_base::durable;
 use smt_base::output::{Exit, Failure};
@@ -13,7 +13,8 @@ pub(super) fn read(file: &Path) -> Result<Vec<u8>, Failure> {
     let bytes = durable::read(file, smt_verify::FILE_BYTES_MAX)
         .map_err(|error| Failure::file(file, &error))?;
     match bytes.first() {
-        // Only this byte marks a proof file, so any other file may end up here too.
+        // The version byte is all that identifies a proof file, so this may also be an unrelated
+        // file.
         Some(found) if *found > PROOF_FILE_VERSION => Err(refused(format!(
             "{} is no proof file of version {PROOF_FILE_VERSION}. If it is one of version \
              {found}, install a newer release",
@@ -23,7 +24,8 @@ pub(super) fn read(file: &Path) -> Result<Vec<u8>, Failure> {
     }
 }
 
-/// Demands that `file` has a path: only then does it show the state of a shard.
+/// Unwraps `path`, the Merkle path in the proof file `file`, or fails if the file has none. Without
+/// such a path, a file proves nothing about a shard's state.
 pub(super) fn path_of(
     file: &Path,
     path: Option<smt_verify::Path>,

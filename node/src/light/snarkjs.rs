@@ -13,7 +13,7 @@ fn g2(point: &G2Affine) -> Value {
     json!([pair(point.x), pair(point.y), ["1", "0"]])
 }
 
-/// `proof.json`, `public.json` and `verification_key.json`.
+/// Returns the names and contents of `proof.json`, `public.json` and `verification_key.json`.
 pub(super) fn files(
     proof: &Proof<Bn254>,
     claim: Fr,

@@ -5,8 +5,8 @@ use smt_compile::Trace;
 use smt_ledger::objects::Description;
 use std::path::Path;
 
-/// The module of the program in `folder`, and its description. Prints the compiler's messages and
-/// our warnings.
+/// Compiles the program in `folder`, and returns its module and description. Prints the compiler's
+/// messages and our own warnings.
 pub(super) fn described(folder: &Path) -> Result<(Vec<u8>, Description), Failure> {
     described_with_trace(folder, &mut Trace::default())
 }

@@ -1,5 +1,7 @@
-//! `object call`: lists what an object offers, reads a getter, or calls or simulates a mutator,
-//! with or without money.
+//! `object call`: lists an object's methods, or calls one of them.
+//!
+//! A *getter* only reads the object. A *mutator* changes it, and a call of a mutator can carry
+//! money or can be merely simulated.
 
 use super::cli::Call;
 use super::operate::Signing;
@@ -21,7 +23,7 @@ use smt_wallet::send::resumed;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
-/// How long a call may take before the command says that it waits.
+/// How long a call may take before the command tells the user that it is waiting.
 const SILENCE: Duration = Duration::from_secs(2);
 
 pub(super) fn run(
@@ -30,7 +32,7 @@ pub(super) fn run(
     key: impl Fn() -> Result<Signing, Failure>,
 ) -> Result<Report, Failure> {
     let mut object = session.find(&flags.object)?;
-    let Some(name) = &flags.method else { return Ok(offers(&object)) };
+    let Some(name) = &flags.method else { return Ok(list_interface(&object)) };
     let patience = Duration::from_secs(flags.timeout.into());
     if method(&object.description, name)?.kind != MethodKind::Getter && !flags.simulate {
         (object, _) = session.verified(&flags.object, patience)?;
@@ -105,8 +107,8 @@ pub(super) fn run(
     Ok(Report::new(effect.unwrap_or_else(|| text(&method.returns, &answer)), json))
 }
 
-/// Makes a call, and tells the user if it takes long, because the library waits for a rate in
-/// silence.
+/// Runs `call`, and prints a note if it takes long. The client library gives no sign while it waits
+/// for the object's gas rate to allow the call.
 fn noting_delay<T>(timeout: u32, call: impl FnOnce() -> T) -> T {
     let (_running, ended) = mpsc::channel::<()>();
     std::thread::spawn(move || {
@@ -120,7 +122,7 @@ fn noting_delay<T>(timeout: u32, call: impl FnOnce() -> T) -> T {
     call()
 }
 
-/// Reports what a call would answer and cost, by the node's word.
+/// Reports what a call would answer and cost. The node's answer is not verified.
 fn simulate(
     session: &Session,
     signer: &Signing,
@@ -182,8 +184,8 @@ fn call_paying(
     Ok(report)
 }
 
-/// Asks before a call that cannot be undone, as the commands for these methods do. Returns what to
-/// print instead of the answer.
+/// Asks for confirmation before a registry call that cannot be undone, just as `object remove` and
+/// the other dedicated commands do. Returns the text to print instead of the call's answer, if any.
 fn confirm_registry_call(
     session: &Session,
     signer: &Signing,
@@ -224,7 +226,8 @@ fn confirm_registry_call(
     }
 }
 
-/// Adds a line for each struct and enum in a type, unless `lines` has it already.
+/// Appends the definition of each struct and enum within the type `of`, unless `lines` already has
+/// it.
 fn define(of: &Type, lines: &mut Vec<String>) {
     let case = |case: &Case| match case {
         _ if case.is_unit() => case.name.clone(),
@@ -251,8 +254,8 @@ fn listed(all: &[Named]) -> String {
     all.iter().map(|Named { name, of }| format!("{name}: {of}")).collect::<Vec<_>>().join(", ")
 }
 
-/// What an object offers.
-fn offers(object: &Known) -> Report {
+/// Lists an object's methods and events, and the types that they use.
+fn list_interface(object: &Known) -> Report {
     let description = &object.description;
     let method = |method: &Method| {
         let kind = match method.kind {

@@ -44,15 +44,15 @@ pub enum Action {
     Publish(Publish),
     /// Create another object that runs a published program
     Create(Create),
-    /// Show an object or a key, with its storage, its gas, what its methods have lately cost, and
-    /// its pending messages
+    /// Show an object or a key, with its storage, its gas, the recent cost of its methods, and its
+    /// pending messages
     Show(Show),
     /// Buy storage or gas for an object or a key. Anybody may pay for it
     Fund(Fund),
     /// Set the rates at which an object spends gas on the calls of its members and of guests
     ///
-    /// This names no members. Only the object's program can, in a method of its own, such as the
-    /// example chat's: `smt-node object call OBJECT sponsor ADDRESS`.
+    /// This command does not add members. Only the object's program can do that, in one of its own
+    /// methods. In the chat example, that is `smt-node object call OBJECT sponsor ADDRESS`.
     Sponsor(Sponsor),
     /// Give up storage that is not in use, or gas, and get the money back
     Release(Release),
@@ -61,11 +61,11 @@ pub enum Action {
     Remove(Remove),
     /// Make another key, or an object, the owner of an object
     HandOver(HandOver),
-    /// Run the reply methods of an object again that have failed. Anybody may do this
+    /// Rerun an object's failed reply methods. Anybody may do this
     Retry(Retry),
     /// Call a method. Without a method, list what the object offers
     Call(Call),
-    /// Show the answer of a method that only reads, and again whenever it changes
+    /// Show the answer of a read-only method, and print it again whenever it changes
     Watch(Watch),
     /// Show operations on an object as they run, with what its program logs
     Logs(Logs),
@@ -151,8 +151,8 @@ pub struct Dev {
     /// Port of the page; the next free one if it is in use
     #[arg(long, value_name = "PORT", default_value_t = 9200)]
     pub port: u16,
-    /// Keep the page at localhost, for a browser that cannot open names below it. The pages of
-    /// other programs at this port can then read its keys
+    /// Serve the page at localhost itself, for a browser that cannot open subdomains of localhost.
+    /// The pages of other programs at this port can then read its keys
     #[arg(long)]
     pub shared_origin: bool,
     /// Begin with a new object, even if the folder has one
@@ -165,7 +165,7 @@ pub struct Dev {
     /// storage and its gas
     #[arg(long)]
     pub public_limits: bool,
-    /// Try the program on a closed network, where users see only what its getters answer them
+    /// Try the program on a closed network, where users see only what its getters return to them
     #[arg(long)]
     pub closed: bool,
     /// The key that signs.
@@ -236,7 +236,7 @@ pub struct Create {
     pub signer: Signer,
 }
 
-/// Units of storage of a new object, unless the user names a number: 1 MiB, or some 1,500 small
+/// The default storage of a new object, in units of 64 KiB. That is 1 MiB, or about 1,500 small
 /// entries.
 pub(super) const FIRST_UNITS: u32 = 16;
 
@@ -247,8 +247,8 @@ pub struct FirstSupplies {
     /// Storage of a new object on a network with prices, in units of 64 KiB [default: 16]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub units: Option<u32>,
-    /// Money to spend on the gas of a new object on a network with prices: base units, not an
-    /// amount of gas. The fee of one payment buys 2,000,000 gas [default: 2,000 fees]
+    /// Money to spend on the gas of a new object on a network with prices. This is in base units,
+    /// not in gas. The fee of one payment buys 2,000,000 gas [default: 2,000 fees]
     #[arg(long, value_name = "MONEY", value_parser = parse_amount)]
     pub gas: Option<Amount>,
 }
@@ -271,11 +271,11 @@ pub struct Fund {
     /// Address of an object or a key, or `table` [default: the key that signs]
     #[arg(value_name = "ADDRESS")]
     pub holder: Option<String>,
-    /// The size that its quota is to have, in units of 64 KiB. Only what is missing is bought
+    /// The total storage that it should have, in units of 64 KiB. Only the missing units are bought
     #[arg(long, value_name = "N")]
     pub units: Option<u32>,
-    /// Money to spend on more gas: base units, not an amount of gas. The fee of one payment buys
-    /// 2,000,000 gas. A key gets it in the node's shard
+    /// Money to spend on more gas. This is in base units, not in gas. The fee of one payment buys
+    /// 2,000,000 gas. A key gets its gas in the node's shard
     #[arg(long, value_name = "MONEY", value_parser = parse_amount)]
     pub gas: Option<Amount>,
     /// Pay without asking
@@ -293,10 +293,10 @@ pub struct Sponsor {
     /// Address of an object that you own
     #[arg(value_name = "OBJECT")]
     pub object: String,
-    /// Gas a second for each member. With 0, the object pays for no member [default: as it is]
+    /// Gas per second for each member. With 0, the object pays for no member [default: as it is]
     #[arg(long, value_name = "GAS")]
     pub member: Option<u64>,
-    /// Gas a second for all guests together. With 0, the object pays for no guest [default: as it
+    /// Gas per second for all guests together. With 0, the object pays for no guest [default: as it
     /// is]
     #[arg(long, value_name = "GAS")]
     pub guests: Option<u64>,
@@ -320,7 +320,7 @@ pub struct Release {
     /// Give up all gas instead of storage
     #[arg(long, conflicts_with = "units")]
     pub gas: bool,
-    /// Buy the gas that your key needs for this without asking
+    /// Do not ask before buying the gas that your key needs for this
     #[arg(long)]
     pub yes: bool,
     /// The key that signs.
@@ -334,7 +334,7 @@ pub struct Remove {
     /// Address of an object that you own, or the hash of a program that you have uploaded
     #[arg(value_name = "OBJECT|PROGRAM")]
     pub name: String,
-    /// Delete an object, and buy the gas that your key needs for this, without asking
+    /// Do not ask before deleting an object, or before buying the gas that your key needs for this
     #[arg(long)]
     pub yes: bool,
     /// The key that signs.
@@ -383,14 +383,15 @@ pub struct Call {
     /// Name of the method
     #[arg(value_name = "METHOD")]
     pub method: Option<String>,
-    /// Its arguments: texts and addresses as they are, others as JSON
+    /// The method's arguments. Write texts and addresses as they are, and other values as JSON
     #[arg(value_name = "ARGUMENT", allow_negative_numbers = true)]
     pub arguments: Vec<String>,
-    /// For getters: the answer includes every change that any client has seen before
+    /// For getters: make sure that the answer includes every change that any client has already
+    /// seen
     #[arg(long)]
     pub confirmed: bool,
-    /// For payable methods: send so many base units with the call. If the object refuses, they come
-    /// back
+    /// For payable methods: send this many base units with the call. If the object refuses the
+    /// call, they are returned
     #[arg(long, value_name = "AMOUNT", value_parser = parse_amount)]
     pub pay: Option<Amount>,
     /// Whether a call with money continues an earlier one.
@@ -407,8 +408,8 @@ pub struct Call {
     /// over or removes an object
     #[arg(long)]
     pub yes: bool,
-    /// Longest time to wait, in seconds, also for a rate of gas that is used up. If the outcome is
-    /// not known by then, repeat the command: it continues the same call
+    /// Longest time to wait, in seconds, including any wait for the object's gas rate. If the
+    /// outcome is not known by then, repeat the command to continue the same call
     #[arg(long, value_name = "SECONDS", default_value_t = 30)]
     pub timeout: u32,
     /// The key that signs.
@@ -425,7 +426,7 @@ pub struct Watch {
     /// Name of the method
     #[arg(value_name = "METHOD")]
     pub method: String,
-    /// Its arguments, as for `call`
+    /// The method's arguments, as for `call`
     #[arg(value_name = "ARGUMENT", allow_negative_numbers = true)]
     pub arguments: Vec<String>,
     /// The key that logs in, if the node requires that.

@@ -1,5 +1,6 @@
-//! `object client`: writes the typed client of a program, and a copy of the library unless the
-//! project has the package.
+//! `object client`: generates the typed client of a program. The generated code needs the library
+//! `smt-client`, so the command also writes a copy of that library, unless the user's project
+//! already has it as a package.
 
 use super::build::described;
 use super::cli::Client;
@@ -26,7 +27,7 @@ pub(super) fn run(
     if folder.is_dir() {
         return write_for_folder(flags, &described(folder)?.1);
     }
-    // The client will sign on the word of this description.
+    // Verify the description, because the generated client will sign calls based on it.
     let session = session()?;
     let (object, _) = session.verified(&flags.source, PATIENCE)?;
     write_client(flags, &object.description, &format!("at {}", session.show(&object.address)))
@@ -37,7 +38,7 @@ pub(super) fn write_for_folder(
     flags: &Client,
     description: &Description,
 ) -> Result<Report, Failure> {
-    // Relative, so that the file is the same in every checkout.
+    // Use a relative path, so that the generated file is the same in every checkout.
     let way = relative(&resolved(&flags.out), &resolved(flags.source.as_ref()));
     write_client(flags, description, &format!("in the folder ./{}", way.display()))
 }
@@ -80,8 +81,11 @@ fn write_client(flags: &Client, description: &Description, place: &str) -> Resul
     Ok(Report::new(format!("{} is the client of {name}{next}", path.display()), json))
 }
 
-/// The program chooses the file's name, so the file may be the user's own, or the client of another
-/// program with other method ids.
+/// Checks that the existing file at `path` may be overwritten.
+///
+/// The program chooses the file's name, so the file may be one that the user wrote, which is an
+/// error. It may also be the client of another program with different method ids, in which case the
+/// user is asked.
 fn confirm_replacing(
     path: &Path,
     code: &str,
@@ -112,15 +116,15 @@ fn copy_in(out: &Path, language: Language) -> PathBuf {
     out.join(if matches!(language, Language::Python) { "smt_client" } else { PACKAGE })
 }
 
-/// The absolute path without links and `..`, as far as it exists.
+/// Makes `path` absolute, and resolves links and `..` in the part of it that exists.
 fn resolved(path: &Path) -> PathBuf {
     let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     let real = |above: &Path| Some(above.canonicalize().ok()?.join(path.strip_prefix(above).ok()?));
     path.ancestors().find_map(real).unwrap_or_else(|| path.clone()).components().collect()
 }
 
-/// Whether the project that `out` belongs to has or declares the package. A dependency on the copy
-/// does not count, so that it is renewed.
+/// Returns whether the project around `out` has installed or declares the library's package. A
+/// dependency on our copy of the library does not count, so that the copy gets updated.
 fn has_package(out: &Path, language: Language) -> bool {
     let out = resolved(out);
     let copy = copy_in(&out, language);
@@ -132,7 +136,8 @@ fn has_package(out: &Path, language: Language) -> bool {
     found.unwrap_or(false)
 }
 
-/// `None` if this folder does not decide it. Node looks for packages in all folders above.
+/// Checks whether the npm project in `folder` has the package. Returns `None` if the search should
+/// continue in the parent folder, as Node's own search does.
 fn npm_has(folder: &Path, copy: &Path) -> Option<bool> {
     let manifest = fs::read(folder.join("package.json"))
         .ok()
@@ -147,7 +152,8 @@ fn npm_has(folder: &Path, copy: &Path) -> Option<bool> {
     }
 }
 
-/// The nearest manifest decides.
+/// Checks whether the `Cargo.toml` in `folder` depends on the package. Returns `None` if there is
+/// no manifest, so that the nearest one decides.
 fn cargo_has(folder: &Path, copy: &Path) -> Option<bool> {
     let manifest = read_toml(&folder.join("Cargo.toml"))?;
     let wanted = ["dependencies", "dev-dependencies"]
@@ -159,8 +165,8 @@ fn cargo_has(folder: &Path, copy: &Path) -> Option<bool> {
     Some(wanted.is_some_and(|wanted| !is_copy(wanted)))
 }
 
-/// The nearest folder with a `pyproject.toml`, requirements or a virtual environment that has the
-/// package decides.
+/// Checks whether the Python project in `folder` has the package. Returns `None` if the folder has
+/// no `pyproject.toml`, no requirements file, and no virtual environment with the package.
 fn python_has(folder: &Path) -> Option<bool> {
     let entries = |folder: PathBuf| {
         fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path())
@@ -202,7 +208,8 @@ fn names_package(text: &str) -> bool {
         text.split(|character: char| !character.is_ascii_alphanumeric() && character != '-');
     let is_version =
         |rest: &str| rest.strip_prefix('-').is_some_and(|rest| rest.starts_with(char::is_numeric));
-    // `-r smt_client/requirements.txt` names the libraries of the copy.
+    // A line such as `-r smt_client/requirements.txt` refers to the dependencies of our copy, not
+    // to the package.
     !text.starts_with("-r")
         && words
             .filter_map(|word| word.strip_prefix(PACKAGE))

@@ -1,5 +1,7 @@
 //! `smt-node object dev`: compiles a program, runs it in a network on this machine, and serves a
-//! page for it. Saving a source file upgrades the object; its state stays.
+//! page for it. Saving a source file upgrades the object and keeps its state.
+//!
+//! The *workbench* is the built-in page with which a developer inspects and calls the object.
 
 mod network;
 mod owner;
@@ -12,7 +14,7 @@ use super::operate::Signing;
 use super::purchase::Supplies;
 use super::registry::{bytes, call};
 use super::session::Session;
-use super::{gas, look, preview, publish};
+use super::{gas, inspect, preview, publish};
 use crate::wallet::choice::Choice;
 use network::Network;
 use owner::Owner;
@@ -32,10 +34,10 @@ use std::sync::Arc;
 use std::time::Duration;
 use watch::Sources;
 
-/// Pause between two looks at the sources and the log.
-const LOOK: Duration = Duration::from_millis(200);
+/// The interval at which the sources and the object's log are polled.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// The object of a folder, in `target/smt-object.json`.
+/// The object that an earlier run created for this folder, as saved in `target/smt-object.json`.
 #[derive(Serialize, Deserialize)]
 struct Remembered {
     genesis_hash: String,
@@ -83,7 +85,7 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
         limit: None,
     };
     loop {
-        std::thread::sleep(LOOK);
+        std::thread::sleep(POLL_INTERVAL);
         log(&session, &object, &mut query);
         if !sources.have_changed() {
             continue;
@@ -94,8 +96,9 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
             if next != program {
                 prepare_upgrade(&session, signer, flags, &object, &module)?;
                 let upgraded = publish::upgrade(&session, signer, &object, next);
-                // Otherwise the versions would fill the key's storage. One that an object still
-                // runs is refused, and stays.
+                // Remove the version of the program that the object does not run now, or old
+                // versions would fill the key's storage. Ignore an error, because the registry
+                // refuses to remove a program that any object still runs.
                 let unused = if upgraded.is_ok() { program } else { next };
                 drop(call(&session, signer, RegistryMethod::RemoveProgram, &(bytes(&unused.0),)));
                 upgraded?;
@@ -125,8 +128,8 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
     }
 }
 
-/// Asks if an upgrade would delete entries, publishes its program, and buys what the object lacks
-/// for it.
+/// Prepares an upgrade: asks for confirmation if it would delete entries, publishes the program,
+/// and buys the storage and gas that the object lacks.
 fn prepare_upgrade(
     session: &Session,
     signer: &Signing,
@@ -144,8 +147,10 @@ fn prepare_upgrade(
     )
 }
 
-/// The object's site. Its workbench gets the genesis hash as a pin, unless that may be the
-/// endpoint's word. `is_own`: whether this command has started the network.
+/// Builds the web site for the object. `is_own` tells whether this command has started the network.
+///
+/// The workbench is given the genesis hash to verify answers against. The hash is left out if it
+/// may have come from the endpoint unverified.
 fn site(
     session: &Session,
     signer: &Signing,
@@ -155,7 +160,9 @@ fn site(
 ) -> Result<Arc<Site>, Failure> {
     let pinned = session.pinned()?;
     let genesis_hash = pinned.hash();
-    // Only a development network enters the wallet on an endpoint's word.
+    // The hash is reliable if we started the network or the user has named it in the wallet. It is
+    // also reliable for any network other than a development network, because for those the wallet
+    // never accepts an endpoint's genesis unverified.
     let is_known = is_own || session.remote.name().is_some() || !pinned.genesis().is_development();
     let pin = is_known.then_some(genesis_hash);
     let workbench =
@@ -165,15 +172,19 @@ fn site(
     Ok(Site::new(&flags.folder, (!flags.shared_origin).then_some(&identity), workbench, owner))
 }
 
-/// Whether purchases need no question, because a faucet hands the money out. The endpoint could
-/// invent a faucet, but not the network's number, which is part of all that is signed.
+/// Returns whether the network's money comes from a faucet, so that purchases need no confirmation.
+///
+/// The answer depends on the network's number, not on the endpoint's claim to have a faucet, which
+/// could be false. Lying about the number gains the endpoint nothing: everything that is signed
+/// includes it, so the signatures would be invalid on the real network.
 fn is_play_money(session: &Session) -> bool {
     let kind = smt_types::NetworkKind::of_number(smt_types::NetworkId(session.info.network));
     kind != smt_types::NetworkKind::Value
 }
 
-/// Fills the signer's account from a development network's faucet, if storage costs money and the
-/// account is low. A test network's faucet would refuse so much to anybody who has had money today.
+/// Tops up the signer's account from a development network's faucet, if storage costs money and the
+/// balance is low. Test networks are left out, because their faucets would refuse this amount to
+/// anybody who has already had money today.
 fn take_money(session: &Session, signer: &Signing) -> Result<(), Failure> {
     let is_wanted = session.hrp == Hrp::Dev && session.prices().is_some();
     let Some(faucet) = session.info.faucet.as_ref().filter(|_| is_wanted) else { return Ok(()) };
@@ -189,20 +200,21 @@ fn take_money(session: &Session, signer: &Signing) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Prints what has happened to the object since the last look.
+/// Prints the operations that have run on the object since the last poll.
 fn log(session: &Session, object: &Address, query: &mut OperationsQuery) {
-    // What fails now is printed at the next look.
+    // After an error, the next poll fetches the same operations.
     let Ok(page) = session.remote.call::<methods::GetOperations>(query) else { return };
     query.from = Some(page.next);
     if page.operations.is_empty() {
         return;
     }
     if let Ok(known) = session.find(&session.show(object)) {
-        page.operations.iter().for_each(|record| say(&look::line(session, &known, record)));
+        page.operations.iter().for_each(|record| say(&inspect::line(session, &known, record)));
     }
 }
 
-/// The node that was given or that runs here, or a new network.
+/// Connects to the node that the user has named or that runs on this machine. If no local network
+/// is running, this starts one and returns it too.
 fn connect(
     remote: Remote,
     choice: &Choice,
@@ -229,8 +241,8 @@ fn connect(
     Ok((Session::open(Remote::new(None), choice)?, Some(network)))
 }
 
-/// The folder's object, upgraded to the program; a new one if there is none in this network, or if
-/// the program does not fit it.
+/// Returns the folder's object, upgraded to `module`, and the program's hash. Creates a new object
+/// if the folder has none in this network, or if the program does not fit the existing one.
 fn start(
     session: &Session,
     signer: &Signing,
@@ -260,8 +272,8 @@ fn start(
         let prepared = prepare_upgrade(session, signer, flags, &known.address, module);
         match prepared.and_then(|_| publish::upgrade(session, signer, &known.address, program)) {
             Ok(()) => return Ok((known.address, program)),
-            // A new object would take the place of the one whose entries the user wants to keep, or
-            // that can be upgraded later.
+            // Do not replace the object if the user chose to keep its entries, or if the upgrade
+            // may succeed later.
             Err(failure) if failure.kind == preview::KEPT || failure.exit == Exit::Unfinished => {
                 return Err(failure);
             }

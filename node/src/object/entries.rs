@@ -1,5 +1,5 @@
-//! The entries of an object's state, for people. `sdk/object/src/table` documents the keys of
-//! tables.
+//! Formats the raw keys and values of an object's state as readable fields, rows and indexes.
+//! `sdk/object/src/table` documents the keys of tables.
 
 use ciborium::Value;
 use smt_api::values;
@@ -8,19 +8,20 @@ use smt_ledger::objects::{
 };
 use smt_types::address::Hrp;
 
-/// In a presence field, the byte before the address of a user whose value the entry holds.
+/// A presence field holds one value for each user who is present. In the key of such a value, this
+/// byte follows the field's name and precedes the user's address.
 const PRESENT: u8 = b'v';
 
-/// What the key of an entry means.
+/// The readable name of an entry, and the type of its value, both decoded from the entry's key.
 pub(super) struct Place {
-    /// For example `jobs[7]` or `jobs.by_due[[1500,7]]`.
+    /// The name, such as `jobs[7]` or `jobs.by_due[[1500,7]]`.
     pub(super) name: String,
     content: Content,
 }
 
 enum Content {
     Data(Type),
-    /// The key of a row, in an index.
+    /// An index entry, whose value is the key of a row.
     Key(Type),
     Unknown,
 }
@@ -31,7 +32,7 @@ impl Place {
         known.unwrap_or_else(|| Place { name: raw(key), content: Content::Unknown })
     }
 
-    /// A value in this place.
+    /// Formats a value that is stored in this entry.
     pub(super) fn show(&self, value: &[u8], hrp: Hrp) -> String {
         match &self.content {
             Content::Data(of) => values::read(of, value, hrp).to_string(),
@@ -70,12 +71,13 @@ impl Place {
     }
 }
 
-/// The rest of a key that belongs to this field.
+/// Returns the part of `key` after the field's name, or `None` if the key belongs to another field.
 pub(super) fn within<'a>(field: &Field, key: &'a [u8]) -> Option<&'a [u8]> {
     key.strip_prefix(field.name.as_bytes())?.strip_prefix(&[0])
 }
 
-/// Whether an entry holds one of the field's values, rather than its length, an index or a session.
+/// Returns whether the state entry at `key` holds one of the field's values. The field's other
+/// entries are bookkeeping, such as its length or an index.
 pub(super) fn is_value(field: &Field, key: &[u8]) -> bool {
     within(field, key).is_some_and(|rest| match field.kind {
         FieldKind::Plain | FieldKind::Value => true,
@@ -84,14 +86,14 @@ pub(super) fn is_value(field: &Field, key: &[u8]) -> bool {
     })
 }
 
-/// The type of the entry under a table's bare name.
+/// Returns the type of a table's counters, which are stored under the table's name alone.
 fn counters() -> Type {
     let fields = ["len", "highest_auto_key"]
         .map(|name| Named { name: name.to_owned(), of: Type::Plain(Plain::U64) });
     Type::Record { record: "Counters".to_owned(), fields: fields.into() }
 }
 
-/// Built-in objects store texts.
+/// Formats bytes of an unknown type as text if possible, because built-in objects store text.
 fn raw(bytes: &[u8]) -> String {
     str::from_utf8(bytes).map_or_else(|_| bytes.escape_ascii().to_string(), str::to_owned)
 }
@@ -102,7 +104,8 @@ fn show(of: &Type, value: &Value, hrp: Hrp) -> Option<String> {
     Some(values::read(of, &cbor, hrp).to_string())
 }
 
-/// The key that these bytes begin with. Its length bounds the recursion.
+/// Decodes and formats the key at the start of `bytes`. The input is cut to the maximum key length,
+/// which bounds the recursion of `decode`.
 fn show_key(of: &Type, bytes: &[u8], hrp: Hrp) -> Option<String> {
     show(of, &decode(&mut bytes.get(..MAX_KEY_BYTES).unwrap_or(bytes))?, hrp)
 }

@@ -1,8 +1,8 @@
-//! Paths in the files that commands write.
+//! Computes the relative paths that commands put into generated files.
 
 use std::path::{Component, Path, PathBuf};
 
-/// The way from a folder to another path. Both are absolute.
+/// Returns the relative path from `folder` to `other`. Both must be absolute.
 pub(super) fn relative(folder: &Path, other: &Path) -> PathBuf {
     let common =
         folder.components().zip(other.components()).take_while(|(own, other)| own == other).count();

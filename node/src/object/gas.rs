@@ -1,4 +1,7 @@
-//! The gas of objects and keys: what is left, how far it goes, and `object sponsor`.
+//! Reports the gas of objects and keys, and implements `object sponsor`.
+//!
+//! An object pays for its callers' gas up to a *rate* per second. It has one rate for each
+//! *member*, whom its program names, and one for all other callers together, the *guests*.
 
 use super::cli::Sponsor;
 use super::operate::Signing;
@@ -16,21 +19,22 @@ use smt_types::gas::{CALL_GAS, FEE_GAS, Rates};
 use smt_types::{Address, Amount};
 use std::collections::BTreeMap;
 
-/// The gas of a new object, unless the user names an amount. It costs 2,000 fees, a tenth of what a
-/// faucet pays by default.
+/// The gas of a new object, unless the user names an amount. It costs as much as the fees of 2,000
+/// payments, which is a tenth of what a faucet pays by default.
 const FIRST_GAS: u64 = 2_000 * FEE_GAS;
 
-/// What a call is assumed to cost until an object has had some. It is about a post in the example
-/// chat, from the command line.
+/// The assumed gas of a call, as long as an object has no recent calls. It is about the cost of
+/// posting to the example chat from the command line.
 const SIMPLE_CALL_GAS: u64 = 190_000;
 
-/// Follows a number of calls, which counts only gas.
+/// The remark that follows an estimated number of calls, because the estimate considers only gas.
 const CAVEAT: &str = "storage may run out first";
 
-/// Lines for people, each with its label.
+/// Lines of output, each with its label.
 type Lines = Vec<(&'static str, String)>;
 
-/// The gas of a new object, for the amount that the user has named.
+/// Returns how much gas a new object gets for `amount` of money, or the default gas if no amount is
+/// given. On a network without prices, it gets none.
 pub(super) fn first(session: &Session, amount: Option<Amount>) -> Result<u64, Failure> {
     match session.prices().map(|_| amount) {
         None | Some(Some(Amount::ZERO)) => Ok(0),
@@ -39,20 +43,20 @@ pub(super) fn first(session: &Session, amount: Option<Amount>) -> Result<u64, Fa
     }
 }
 
-/// Gas with its price, for people.
+/// Formats an amount of gas with its price.
 pub(super) fn priced(session: &Session, gas: u64) -> String {
     let price =
         session.price_of_gas(gas).map(|price| format!(", worth {price}")).unwrap_or_default();
     format!("{gas} gas{price}")
 }
 
-/// Lines with their labels in a column.
+/// Formats lines with their labels aligned in a column.
 pub(super) fn labelled(all: impl IntoIterator<Item = (&'static str, String)>) -> String {
     lines(all.into_iter().map(|(label, text)| format!("{label:8} {text}")))
 }
 
-/// The gas that an object has, and the calls that it pays for. Empty without prices, or if the node
-/// does not answer.
+/// Summarises an object's gas, and how many calls it can pay for. The summary is empty if the
+/// network has no prices or the node does not answer.
 pub(super) fn summary(session: &Session, object: &Address) -> (Lines, Value) {
     let known = session.prices().and_then(|_| session.find(&session.show(object)).ok());
     let (mut lines, json) =
@@ -61,7 +65,8 @@ pub(super) fn summary(session: &Session, object: &Address) -> (Lines, Value) {
     (lines, json)
 }
 
-/// What `object show` prints about gas, on a network with prices. `object` is `None` for a key.
+/// Describes the gas of `holder` for `object show`, on a network with prices. `object` is `None` if
+/// the holder is a key.
 pub(super) fn describe(
     session: &Session,
     holder: &Address,
@@ -116,8 +121,8 @@ pub(super) fn describe(
     Ok((lines, json))
 }
 
-/// The gas of the successful calls among an object's newest operations, by method. A closed network
-/// shows those only to the owner.
+/// Returns the gas of the successful calls among an object's newest operations, by method. A closed
+/// network serves these operations only to the owner.
 fn recent_costs(session: &Session, object: &Known) -> BTreeMap<u32, Vec<u64>> {
     let before = Some(Decimal(u64::MAX));
     let query = OperationsQuery {
@@ -129,7 +134,7 @@ fn recent_costs(session: &Session, object: &Known) -> BTreeMap<u32, Vec<u64>> {
     let records = session.remote.call::<methods::GetOperations>(&query).map(|page| page.operations);
     let mut costs: BTreeMap<u32, Vec<u64>> = BTreeMap::new();
     for record in records.unwrap_or_default() {
-        // A reply may have no method.
+        // Skip method 0, which marks a reply that ran no method.
         if let Some(gas) = record.gas.filter(|_| record.method != 0 && record.error.is_none()) {
             costs.entry(record.method).or_default().push(gas.0);
         }
@@ -141,8 +146,8 @@ fn average(all: &[u64]) -> Option<u64> {
     all.iter().copied().fold(0, u64::saturating_add).checked_div(all.len() as u64)
 }
 
-/// How many calls of `each` gas an object can still accept from members, and how many from guests,
-/// rounded down to two digits.
+/// Estimates how many more calls of `each` gas the object can pay for, as `[members, guests]`. The
+/// numbers are rounded down to two significant digits.
 fn calls_left(info: &GasInfo, each: u64) -> [u64; 2] {
     [(info.member_rate.0, 0), (info.guests_rate.0, info.kept.0)].map(|(rate, kept)| {
         let spare = info.balance.0.saturating_sub(kept).checked_sub(CALL_GAS).filter(|_| rate > 0);
@@ -154,7 +159,7 @@ fn calls_left(info: &GasInfo, each: u64) -> [u64; 2] {
     })
 }
 
-/// Names the command that buys an object as much gas as a new one gets.
+/// Returns advice with the command that buys the object as much gas as a new object gets.
 fn refill(session: &Session, info: &GasInfo) -> String {
     let price =
         session.price_of_gas(FIRST_GAS).map_or("MONEY".to_owned(), |price| price.to_string());
@@ -164,8 +169,8 @@ fn refill(session: &Session, info: &GasInfo) -> String {
     )
 }
 
-/// Why an object may not pay for the signer's call. A simulation does not check that, and no node
-/// tells who is a member.
+/// Returns a warning if the object might not pay for the signer's call. A simulation does not check
+/// this, and nodes do not reveal who is a member.
 pub(super) fn warning(
     session: &Session,
     signer: &Signing,
@@ -185,8 +190,8 @@ pub(super) fn warning(
     Ok((!is_owner && calls_left(&info, 1)[1] == 0).then(|| text.to_owned()))
 }
 
-/// If an object has not paid for a call, replaces the node's general advice with commands for this
-/// object.
+/// If a call has failed because the object did not pay for it, replaces the node's general advice
+/// with commands for this object.
 pub(super) fn advise(session: &Session, object: &Address, mut failure: Failure) -> Failure {
     let is_unpaid =
         [ErrorKind::NoGas, ErrorKind::RateUsedUp].iter().any(|kind| failure.kind == kind.word());
@@ -240,7 +245,8 @@ pub(super) fn sponsor(
     Ok(Report::new(format!("the object spends at most {text}"), json))
 }
 
-/// Sets what an object spends on its callers, on a network with prices.
+/// Sets the rates at which an object pays for its callers. Does nothing on a network without
+/// prices.
 pub(super) fn set_rates(
     session: &Session,
     signer: &Signing,
@@ -258,13 +264,15 @@ pub(super) fn set_rates(
     Ok(())
 }
 
-/// Whether a key or an object has enough gas of its own to be worth the fees of getting it back.
+/// Returns whether releasing the gas of a key or an object would pay back more than the release
+/// costs in fees. Gas that an object shares with its creator does not count.
 pub(super) fn is_worth_releasing(session: &Session, holder: &Address) -> Result<bool, Failure> {
     let is_worth = |info: GasInfo| info.sponsor == info.address && info.balance.0 > 2 * FEE_GAS;
     session.prices().map_or(Ok(false), |_| session.gas(holder).map(is_worth))
 }
 
-/// Warns before a seal or a hand-over that ends an object's use of its creator's gas.
+/// Warns before an object is sealed or handed over, if it currently spends its creator's gas.
+/// Afterwards the object needs gas of its own.
 pub(super) fn warn_if_shared(session: &Session, object: &Address) -> Result<(), Failure> {
     let GasInfo { address, sponsor, .. } = session.gas(object)?;
     if sponsor != address {

@@ -1,7 +1,7 @@
-//! `smt-node object new`: the folder of a new program.
+//! `smt-node object new`: creates the folder of a new program.
 //!
-//! A program on its own gets a copy of the SDK. Within a Cargo workspace it becomes a member, and
-//! all members share one SDK, because cargo refuses two packages of one name.
+//! A standalone program gets its own copy of the SDK. Inside a Cargo workspace, the program becomes
+//! a member and all members share one SDK, because cargo refuses two packages with the same name.
 
 use super::cli::Template;
 use super::files::relative;
@@ -14,10 +14,10 @@ use smt_compile::toolchain;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// What builds and `object dev` leave in the folder.
+/// The content of `.gitignore`, which lists what builds and `object dev` leave in the folder.
 const IGNORED: &str = "target\nnode_modules\ndist\ngenerated\n__pycache__\n.venv\n";
 
-/// The SDK's package, and its folder in a workspace.
+/// The name of the SDK's package, and of its folder in a workspace.
 const PACKAGE: &str = "smt-object";
 
 #[derive(Deserialize)]
@@ -89,8 +89,8 @@ pub(super) fn create(folder: &Path, template: Template) -> Result<Report, Failur
     Ok(Report::new(human, json!({ "folder": folder })))
 }
 
-/// An example's manifest, for a package of the user's. `sdk` is the entry of the dependency that
-/// says where the SDK is.
+/// Rewrites an example's `Cargo.toml` for the user's package `name`. `sdk` is the part of the
+/// dependency that locates the SDK, such as `path = "sdk"`.
 fn manifest(example: &str, name: &str, sdk: &str) -> String {
     let line = |line: &str| match line.split(" = ").next() {
         Some("name") => format!("name = {}\n", quoted(name)),
@@ -105,7 +105,7 @@ fn copy_sdk(to: &Path) -> Result<(), Failure> {
     sources("object").try_for_each(|(path, text)| write(to, path, text))
 }
 
-/// The workspace that a new package in this folder belongs in, and its root.
+/// Finds the workspace that a new package in `folder` should join, and returns it with its root.
 fn workspace_around(folder: &Path) -> Option<(&Path, Workspace)> {
     let read = |root: &Path| {
         toml::from_str::<Manifest>(&std::fs::read_to_string(root.join("Cargo.toml")).ok()?).ok()
@@ -114,21 +114,22 @@ fn workspace_around(folder: &Path) -> Option<(&Path, Workspace)> {
         folder.ancestors().find_map(|root| Some((root, read(root)?)))?;
     let is_excluded =
         workspace.exclude.iter().any(|excluded| folder.starts_with(root.join(excluded)));
-    // Readers of the README make their first program within the node's own sources, which have to
-    // stay as they are.
+    // Never join the node's own workspace. Readers of the README create their first program inside
+    // it, and it must stay unchanged.
     let is_ours = workspace.members.iter().any(|member| member == "sdk/object/macros");
     (!is_excluded && !is_ours).then_some((root, workspace))
 }
 
-/// Adds a package to a workspace. Returns how it depends on the SDK, which is copied unless the
-/// workspace has one.
+/// Adds the package in `folder` to a workspace, and copies the SDK there unless the workspace has
+/// one. Returns the part of the dependency that locates the SDK.
 fn join(root: &Path, workspace: &Workspace, folder: &Path) -> Result<String, Failure> {
     let known = if workspace.dependencies.contains_key(PACKAGE) {
         Some("workspace = true".to_owned())
     } else {
         sdk_of_members(root, folder)
     };
-    // Cargo knows whether the list of members covers the folder, and edits it if not.
+    // Let `cargo new` add the package to the workspace. It knows whether the list of members
+    // already covers the folder, and edits the list only if it does not.
     let failed = |cause: &str| {
         Failure::text(Exit::Failed, "build", format!("cargo new fails: {}", cause.trim_end()))
     };
@@ -149,7 +150,8 @@ fn join(root: &Path, workspace: &Workspace, folder: &Path) -> Result<String, Fai
     Ok(known.unwrap_or_else(|| by_path(folder, &copy)))
 }
 
-/// The dependency on the SDK that a member has, written for a package in `folder`.
+/// Finds how an existing member of the workspace depends on the SDK, and rewrites that dependency
+/// for a package in `folder`.
 fn sdk_of_members(root: &Path, folder: &Path) -> Option<String> {
     let output = Command::new("cargo")
         .current_dir(root)
@@ -171,8 +173,8 @@ fn sdk_of_members(root: &Path, folder: &Path) -> Option<String> {
     }
 }
 
-/// A dependency of the package in `folder` on that in `other`. Both paths are absolute, and the
-/// dependency's is relative.
+/// Formats a relative path dependency from the package in `folder` to the package in `other`. Both
+/// arguments are absolute.
 fn by_path(folder: &Path, other: &Path) -> String {
     format!("path = {}", quoted(&relative(folder, other).to_string_lossy()))
 }
@@ -181,7 +183,7 @@ fn quoted(text: &str) -> String {
     toml::Value::from(text).to_string()
 }
 
-/// A text as one argument for a POSIX shell, quoted only if necessary.
+/// Formats a text as one argument for a POSIX shell, with quotes only if necessary.
 fn shell_word(text: &str) -> String {
     let is_plain = text.chars().all(|letter| letter.is_alphanumeric() || "/._-".contains(letter));
     if is_plain { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }

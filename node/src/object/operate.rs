@@ -1,6 +1,11 @@
-//! The key that signs, and its calls. `smt-client` signs each call once, for the pinned genesis,
-//! and keeps it in a journal until it has an outcome. If a command ends before that, the same
-//! command continues that call instead of signing a second one.
+//! Chooses the signing key and makes calls with it.
+//!
+//! `smt-client` signs each call once, for the pinned genesis, and keeps it in a journal until it
+//! has an outcome. If a command ends before that, repeating the command continues the same call
+//! instead of signing a second one.
+//!
+//! On a development network, the default signer is the *key for objects*, an unencrypted key that
+//! the wallet creates for this purpose only.
 
 use super::cli::Signer;
 use super::session::{Session, usage};
@@ -19,19 +24,19 @@ use std::path::{Path, PathBuf};
 use std::sync::Once;
 use std::time::Duration;
 
-/// Longest time that a call may take by default.
+/// The default time limit for a call.
 pub(super) const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Longest time for all calls that publish a module.
+/// The time limit for all the calls that publish one module.
 const UPLOAD_PATIENCE: Duration = Duration::from_secs(180);
 
 /// The wallet's folder for the journal of calls.
 const JOURNAL_DIR: &str = "calls";
 
-/// Name of the file with the key for objects alone.
+/// The name of the file that holds the key for objects.
 const KEY_FILE: &str = "objects.key";
 
-/// Name of the file that is locked while that key is made.
+/// The name of the file that is locked while the key for objects is being created.
 const LOCK_FILE: &str = "objects.lock";
 
 /// A key that signs operations.
@@ -40,20 +45,22 @@ pub(super) struct Signing {
     pub(super) key: SecretKey,
     /// The wallet whose journal records the key's payments.
     pub(super) wallet_dir: PathBuf,
-    /// For the key for objects alone, which may have no money: the passphrase of the wallet's key
-    /// that then pays for its storage and gas.
+    /// Where to get the passphrase of the wallet's own key, which pays for storage and gas if the
+    /// signing key has too little money. This is set only when the signing key is the key for
+    /// objects.
     pub(super) sponsor: Option<PassphraseSource>,
     connection: Connection,
     hrp: Hrp,
-    /// The key, for people.
+    /// How messages to the user refer to the key.
     name: String,
     announced: Once,
 }
 
 impl Signer {
-    /// The named key, or else the wallet's only key. On a development network the default is a key
-    /// for objects alone, which needs no passphrase. No recovery phrase restores that one, so it
-    /// must own nothing on other networks.
+    /// Loads the key that the flags name, or else the wallet's only key.
+    ///
+    /// On a development network, the default is the key for objects, which needs no passphrase. No
+    /// recovery phrase restores that key, so it must not own anything on other networks.
     pub(crate) fn key(&self, dir: &Path, hrp: Hrp) -> Result<SecretKey, Failure> {
         if self.is_key_for_objects(hrp) {
             return key_for_objects(dir);
@@ -61,7 +68,7 @@ impl Signer {
         signing_key(dir, self.from.as_ref(), self.key_file.as_deref(), &self.passphrase)
     }
 
-    /// Whether the key for objects is meant, but does not exist yet.
+    /// Returns whether the flags select the key for objects, and that key does not exist yet.
     pub(super) fn would_create_key(&self, dir: &Path, hrp: Hrp) -> bool {
         self.is_key_for_objects(hrp) && !dir.join(KEY_FILE).exists()
     }
@@ -72,7 +79,7 @@ impl Signer {
 }
 
 impl Signing {
-    /// The key that signs. On a closed network, the session logs in with it.
+    /// Loads the signing key. On a closed network, this also logs the session in with it.
     pub(super) fn of(dir: PathBuf, session: &Session, signer: &Signer) -> Result<Signing, Failure> {
         let network = session.pinned()?;
         let connection = session
@@ -98,19 +105,20 @@ impl Signing {
         Ok(Signing { key, wallet_dir: dir, sponsor, connection, hrp, name, announced: Once::new() })
     }
 
-    /// The same key, but its own gas pays for its calls.
+    /// Makes the key pay for its calls with its own gas, instead of the object's.
     pub(super) fn with_own_gas(self) -> Signing {
         Signing { connection: self.connection.with_own_gas(), ..self }
     }
 
-    /// Tells the user that the command signs, once. The key for objects needs no passphrase, so
-    /// nothing else would show it.
+    /// Tells the user, once per command, which key signs. The key for objects needs no passphrase,
+    /// so the user would otherwise not notice.
     pub(super) fn announce(&self, what: &str) {
         self.announced
             .call_once(|| say(&format!("Signing {} with {}.", one_line(what), self.name)));
     }
 
-    /// Calls a method that changes an object, or continues the equal call of an earlier command.
+    /// Calls a method that changes an object. If an earlier command left an identical call open,
+    /// this continues that call instead.
     pub(super) fn operate(
         &self,
         (object, method, arguments): (Address, u32, &[u8]),
@@ -133,7 +141,7 @@ impl Signing {
         outcome.map_err(|error| self.explain(error))
     }
 
-    /// What a call of this key would answer and cost, by the node's word.
+    /// Asks the node what a call by this key would answer and cost. The answer is not verified.
     pub(super) fn simulate(
         &self,
         (object, method, arguments): (Address, u32, &[u8]),
@@ -161,7 +169,7 @@ impl Signing {
         self.key.clone().into()
     }
 
-    /// This key's calls of an object that earlier commands have left without an outcome.
+    /// Returns this key's calls to `object` that earlier commands have left without an outcome.
     fn open_calls(&self, object: &Address) -> Result<Vec<OpenCall>, Failure> {
         let mut calls = self.connection.open_calls().map_err(failure)?;
         calls.retain(|call| {
@@ -192,8 +200,9 @@ impl Signing {
         Ok(())
     }
 
-    /// Whether the call that has failed is still in the journal. One whose outcome the nodes have
-    /// forgotten is not.
+    /// Returns whether the call that failed with `error` is still in the journal, so that repeating
+    /// the command would continue it. An unknown outcome alone does not imply that, because a call
+    /// is also removed from the journal once the nodes have forgotten its outcome.
     fn is_open(&self, error: &Error) -> bool {
         let has_it = |calls: Vec<OpenCall>| {
             calls.iter().any(|call| Some(&call.id) == error.details.get("id"))
@@ -219,12 +228,15 @@ impl Signing {
     }
 }
 
-/// A program's refusal is final, whatever word it uses.
+/// Converts a client error into a failure with an exit code. A program's refusal is always final,
+/// whatever error kind it uses.
 fn failure(error: Error) -> Failure {
     if error.is(&["invalid_value"]) {
         return usage(error.message);
     }
-    // The library stops repeating at its timeout, but a rate recovers by itself.
+    // `retry_after_ms` means that the object's gas rate is used up for now. The library has given
+    // up at its timeout, but the rate recovers by itself, so the command counts as unfinished
+    // rather than failed.
     let wait_ms = error
         .details
         .get("retry_after_ms")
@@ -237,10 +249,10 @@ fn failure(error: Error) -> Failure {
     failure
 }
 
-/// The wallet's key for objects alone. The first command that signs or logs in creates it.
+/// Loads the wallet's key for objects. The first command that signs or logs in creates it.
 fn key_for_objects(dir: &Path) -> Result<SecretKey, Failure> {
     let path = dir.join(KEY_FILE);
-    // Two commands may begin at once.
+    // Take a lock, because two commands may try to create the key at once.
     let _lock = locked(&dir.join(LOCK_FILE)).map_err(|error| Failure::file(dir, &error))?;
     if !path.exists() {
         let seed = Seed::generate()?;

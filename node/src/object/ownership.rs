@@ -27,8 +27,8 @@ pub(super) fn hand_over(
     ))
 }
 
-/// Asks before an object changes its owner, and buys what that takes. Returns the object's address,
-/// and what to tell the user afterwards.
+/// Asks for confirmation before an object changes its owner, and buys the storage and gas that the
+/// hand-over needs. Returns the object's address and the message to print afterwards.
 pub(super) fn confirm_hand_over(
     session: &Session,
     signer: &Signing,
@@ -55,8 +55,12 @@ pub(super) fn confirm_hand_over(
     Ok((object.address, format!("{name} belongs to {owner} now")))
 }
 
-/// The units that an object needs to pay for its program and keep its room to grow. It pays already
-/// unless its owner has published that.
+/// Returns how many more units of storage the object needs before a hand-over.
+///
+/// While an object's owner is also the publisher of its program, the owner's quota pays for storing
+/// the program. After a hand-over the object's own quota pays, and the extra units keep that from
+/// eating up its free space. If somebody else has published the program, the object pays already,
+/// and the result is 0.
 fn program_units(
     session: &Session,
     signer: &Signing,
@@ -69,8 +73,8 @@ fn program_units(
     say("After a hand-over, an object pays for its program with its own storage.");
     let (quota, cost) =
         (session.quota(object)?, program_cost(session.module(program, object)?.len()));
-    // No more room is kept than a new object has, so a command that is repeated does not buy ever
-    // more.
+    // Buy only so many units that the object ends up with no more free space than a new object has.
+    // Otherwise each repetition of the command would buy more.
     let ample = units_for(quota.used_bytes.0.saturating_add(cost)).saturating_add(FIRST_UNITS - 1);
     Ok(units_for(cost).min(ample.saturating_sub(quota.units)))
 }

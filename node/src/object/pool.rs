@@ -1,9 +1,9 @@
-//! Creates the shielded pool that a genesis names. Each step first looks at what is missing, so a
-//! repeated command continues the work.
+//! Creates the shielded pool that a genesis names. Each step first checks what is missing, so
+//! repeating the command continues the work.
 
 use super::cli::Signer;
 use super::operate::{PATIENCE, Signing};
-use super::publish::{standing, upload};
+use super::publish::{publication_needs, upload};
 use super::purchase::{Supplies, provide};
 use super::registry::{bytes, call, encode};
 use super::session::{Session, usage};
@@ -25,11 +25,11 @@ use smt_private::{NetworkPool, Node};
 use smt_types::Address;
 use std::path::Path;
 
-/// Creates the pool, gives it its first storage and gas, and stores its proving key there. Without
-/// flags it is the pool of a development network, which costs the user nothing.
+/// Creates the pool, gives it its first storage and gas, and uploads its proving key to it. Without
+/// `flags`, this creates the pool of a development network, at no cost to the user.
 ///
 /// # Errors
-/// The file is not the key that the genesis names, or those of `object publish`.
+/// The file is not the key that the genesis names, or any error of `object publish`.
 pub fn create_pool(
     choice: &Choice,
     node: &Node,
@@ -56,7 +56,7 @@ pub fn create_pool(
         None => (funded_by_faucet(session, node)?, true),
     };
     let is_new = !pool.exists(node)?;
-    let module = if is_new { standing(session, &signer, PROGRAM)?.0 } else { None };
+    let module = if is_new { publication_needs(session, &signer, PROGRAM)?.0 } else { None };
     let supplies = missing_supplies(session, &pool.address, &key)?;
     if is_new || supplies.units > 0 || supplies.gas > 0 {
         if session.prices().is_some() {
@@ -67,7 +67,7 @@ pub fn create_pool(
     if is_new {
         upload(session, &signer, module)?;
         let arguments = (bytes(&program_hash().0), bytes(&pool.terms.to_arguments()), GUESTS_RATE);
-        // Another wallet may have been faster.
+        // Ignore the error `exists`, because another wallet may have created the pool meanwhile.
         match call(session, &signer, RegistryMethod::Found, &arguments) {
             Err(failure) if failure.kind != "exists" => return Err(failure),
             _ => {}
@@ -77,7 +77,8 @@ pub fn create_pool(
     store_key(session, &signer, &pool.address, &key)
 }
 
-/// The proving key in `file`, if the genesis names it. The development key has no file.
+/// Reads the proving key from `file`, and checks that it is the one that the genesis names. The
+/// development key needs no file.
 fn read_key(pool: &NetworkPool, file: Option<&Path>) -> Result<KeyFile, Failure> {
     let key = file.map_or(Ok(KeyFile::default()), KeyFile::read);
     let key = key.map_err(|error| Failure::new(Exit::Failed, "bad_proving_key", &error))?;
@@ -94,7 +95,8 @@ fn read_key(pool: &NetworkPool, file: Option<&Path>) -> Result<KeyFile, Failure>
     }
 }
 
-/// What the pool lacks of its first storage and gas. Once it has had gas, it buys its own.
+/// Returns the initial storage and gas that the pool still lacks. Once the pool has had its first
+/// gas, it buys more by itself.
 fn missing_supplies(session: &Session, pool: &Address, key: &KeyFile) -> Result<Supplies, Failure> {
     if session.prices().is_none() {
         return Ok(Supplies::default());
@@ -135,7 +137,8 @@ fn store_key(
     Ok(())
 }
 
-/// A key for this pool alone, with the faucet's money if the network has prices.
+/// Returns a key that is used only for creating this pool, funded by the faucet if the network has
+/// prices.
 fn funded_by_faucet(session: &Session, node: &Node) -> Result<Signing, Failure> {
     let dir = node.dir();
     durable::make_dir(&dir).map_err(|error| Failure::file(&dir, &error))?;
@@ -148,7 +151,8 @@ fn funded_by_faucet(session: &Session, node: &Node) -> Result<Signing, Failure> 
             wait: Some(WaitFor::Credited),
             timeout_ms: Some(TIMEOUT_MS_MAX),
         };
-        // If the key is left without money, the purchase says what to do.
+        // Ignore a faucet error. If the key is left without money, the later purchase fails with
+        // advice.
         drop(session.remote.call_faucet(&request));
     }
     Ok(signer)

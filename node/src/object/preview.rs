@@ -1,5 +1,5 @@
-//! What an upgrade or a removal would do to an object's state. Every command that deletes entries
-//! names them first, through this module.
+//! Previews what an upgrade or a removal would do to an object's state. Every command that deletes
+//! entries first lists them through this module.
 
 use super::entries::{is_value, within};
 use super::operate::PATIENCE;
@@ -11,7 +11,9 @@ use smt_api::schema::ObjectStateQuery;
 use smt_api::values;
 use smt_api::wire::{AddressText, HexBytes};
 use smt_base::output::{Exit, Failure, lines, one_line, say};
-use smt_ledger::objects::{Description, Field, MAX_FUEL, Rehearsal, rehearse, row_cost};
+use smt_ledger::objects::{
+    Description, Field, MAX_FUEL, UpgradePreview, preview_upgrade, row_cost,
+};
 use smt_types::gas::{BYTE_GAS, CALL_GAS};
 use smt_types::{Address, Rules};
 use std::collections::BTreeMap;
@@ -20,27 +22,30 @@ use std::time::SystemTime;
 /// The kind of failure if the user has not agreed to an upgrade.
 pub(super) const KEPT: &str = "not_confirmed";
 
-/// The most fuel of an entry of the log during an upgrade, which has four steps.
+/// The maximum fuel that one entry of the shard's log spends on an upgrade. An upgrade converts the
+/// state in steps, and one log entry runs four of them.
 const ENTRY_GAS: u64 = 4 * MAX_FUEL;
 
 type State = BTreeMap<Vec<u8>, Vec<u8>>;
 
 /// An upgrade that was tried out on a copy of the state.
 pub(super) struct Preview {
-    /// What it changes, for people.
+    /// A description of the changes, for the user.
     pub(super) text: String,
-    /// The part of it that concerns old clients.
+    /// The lines of `text` that concern existing clients.
     remarks: Vec<String>,
-    /// Whether it deletes entries.
+    /// Whether the upgrade deletes entries.
     deletes: bool,
-    /// What it needs meanwhile: for the saved state, and for all entries that it writes.
+    /// The extra storage that the upgrade needs while it runs, in bytes. It covers the saved old
+    /// state and all entries that are written.
     pub(super) growth_bytes: u64,
-    /// The gas with which its conversion surely ends. 0 if it has none.
+    /// An amount of gas that is certainly enough to convert the state, or 0 if no conversion is
+    /// needed.
     pub(super) gas: u64,
 }
 
-/// Tries an upgrade out, and names what changes for old clients. If it would delete entries, names
-/// them and asks, unless the user has said `--yes`.
+/// Previews an upgrade, and prints what changes for existing clients. If the upgrade would delete
+/// entries, this lists them and asks for confirmation, unless `yes` is set.
 pub(super) fn confirm_upgrade(
     session: &Session,
     object: &Address,
@@ -61,7 +66,7 @@ pub(super) fn confirm_upgrade(
     Ok(preview)
 }
 
-/// Names what an object stores, and returns the question whether to delete it.
+/// Prints what removing an object would delete, and returns the question to ask the user.
 pub(super) fn removal(session: &Session, object: &Address) -> Result<String, Failure> {
     let address = session.show(object);
     let (Known { description, .. }, _) = session.verified(&address, PATIENCE)?;
@@ -86,7 +91,8 @@ pub(super) fn upgrade(
         session.verified(&session.show(object), PATIENCE)?;
     let running = running.ok_or_else(|| usage("a built-in object cannot be upgraded"))?;
     let new = description_of(module)?;
-    // The registry's refusal has room for only a few of them.
+    // Check compatibility here to list every problem. The registry's refusal has room for only a
+    // few.
     let misfits = new.against(&old);
     if !misfits.is_empty() {
         let text = format!(
@@ -99,16 +105,21 @@ pub(super) fn upgrade(
     let time_us = SystemTime::UNIX_EPOCH
         .elapsed()
         .map_or(0, |time| u64::try_from(time.as_micros()).unwrap_or(u64::MAX));
-    let rehearsal =
-        rehearse([&running, module], before.clone().into_iter().collect(), Rules::NEWEST, time_us);
-    let Rehearsal { state: after, entries } = rehearsal.map_err(|failure| {
+    let previewed = preview_upgrade(
+        [&running, module],
+        before.clone().into_iter().collect(),
+        Rules::NEWEST,
+        time_us,
+    );
+    let UpgradePreview { state: after, entries } = previewed.map_err(|failure| {
         let text = format!("the object cannot be upgraded: {}", one_line(&failure.text));
         Failure::text(Exit::Failed, &failure.kind, text)
     })?;
     let after: State = after.into_iter().collect();
     let states = [&before, &after];
 
-    // The program's `upgrade` can delete entries of a field that stays.
+    // Count lost entries in all old fields, because the program's `upgrade` method can also delete
+    // entries of a field that it keeps.
     let is_dropped = |field: &Field| new.dropped(&old).any(|name| name == field.name);
     let losses = old.state.iter().map(|field| (field, lost(field, states)));
     let losses: Vec<_> = losses.filter(|(field, count)| *count > 0 || is_dropped(field)).collect();
@@ -136,8 +147,9 @@ pub(super) fn upgrade(
         row_cost(object.0.len().saturating_add(key.len()), value.len())
     };
     let growth_bytes: u64 = saved.chain(written).map(cost).sum();
-    // The rows are written, and later the saved ones are deleted. Each step starts only with
-    // `CALL_GAS`.
+    // Charge for the extra bytes twice: once for writing the rows, and once for deleting the saved
+    // old rows afterwards. `CALL_GAS` is added below, because a step of the upgrade starts only if
+    // that much gas is left.
     let gas =
         entries.saturating_mul(ENTRY_GAS).saturating_add(growth_bytes.saturating_mul(2 * BYTE_GAS));
     Ok(Preview {
@@ -149,7 +161,7 @@ pub(super) fn upgrade(
     })
 }
 
-/// An object's live state, by the node's word.
+/// Fetches an object's whole current state from the node, without verifying it.
 fn state(session: &Session, object: &Address) -> Result<State, Failure> {
     let mut state = State::new();
     loop {
@@ -175,7 +187,7 @@ fn of_field<'a>(
         .filter(|(key, _)| is_value(field, key))
 }
 
-/// How many entries of a field are gone afterwards.
+/// Counts the entries of a field that exist in `before` but not in `after`.
 fn lost(field: &Field, [before, after]: [&State; 2]) -> usize {
     of_field(before, field).filter(|(key, _)| !after.contains_key(*key)).count()
 }
@@ -188,7 +200,7 @@ fn loss(field: &Field, count: usize) -> String {
     )
 }
 
-/// What becomes of a field, with an example.
+/// Describes how an upgrade changes the values of a field, with an example.
 fn changes(
     session: &Session,
     field: &Field,

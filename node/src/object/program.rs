@@ -1,10 +1,12 @@
-//! The program that an object really runs.
+//! Verifies which program an object really runs.
 //!
-//! A description turns a method's name into the id that is signed. So an endpoint that made up
-//! descriptions could have the user sign any call. Here the shard's committee vouches for the
-//! program's hash, the hash for the module, and the module carries the description. A closed
-//! network proves nothing about its registry, so there the hash is the word of the organisation's
-//! endpoint.
+//! A program's *description* maps a method's name to the id that the user signs. An endpoint that
+//! forged descriptions could therefore make the user sign any call. To prevent that, the program's
+//! hash is read from state that the shard's committee has signed, the module is checked against
+//! that hash, and the description is taken from the module.
+//!
+//! A closed network serves no proofs about its registry, so there the organisation's endpoint is
+//! trusted for the hash.
 
 use super::session::{Known, Session};
 use smt_api::methods;
@@ -19,12 +21,15 @@ use smt_types::{Address, Canonical as _, Digest};
 use smt_wallet::network::Network;
 use std::time::{Duration, Instant};
 
-/// Pause between two looks at the signed state.
-const LOOK: Duration = Duration::from_millis(100);
+/// The interval at which signed state is polled.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 impl Session {
-    /// An object with its proven owner and description, and its module unless it is built in. A new
-    /// or upgraded object enters the signed state with the next cut, for which this waits.
+    /// Looks up an object, and verifies its owner and description. Also returns its module, unless
+    /// the object is built in.
+    ///
+    /// A new or upgraded object appears in signed state only with the next cut, so this retries for
+    /// up to `patience`.
     pub(super) fn verified(
         &self,
         name: &str,
@@ -46,8 +51,9 @@ impl Session {
                             object.info.owner = Some(AddressText(self.show(&owner)));
                             return Ok((object, Some(module)));
                         }
-                        // A follower passes on the proof of a cut before it has executed that cut
-                        // itself.
+                        // Retry, because the node may be a follower. A follower can forward the
+                        // proof that names the program before it has itself executed the cut that
+                        // stores the program.
                         Err(failure) if failure.kind == "unknown_program" => {
                             failure.message.clone()
                         }
@@ -57,18 +63,20 @@ impl Session {
                 Ok(_) => {
                     "the signed state does not have the program that the node names".to_owned()
                 }
-                // An honest node has no signed state either, until its network's first cut.
+                // Retry on errors too, because even an honest node has no signed state before its
+                // network's first cut.
                 Err(failure) => failure.message.clone(),
             };
             if started.elapsed() > patience {
                 let text = format!("cannot verify the object's program: {why}");
                 return Err(Failure::text(Exit::Unfinished, "not_shown", text));
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
-    /// From the registry's record of an object, in a state that its committee has signed.
+    /// Reads an object's program hash and owner from the registry, in signed state. On a closed
+    /// network, it returns the endpoint's unverified claim.
     fn program_and_owner(
         &self,
         network: &Network,
@@ -85,7 +93,7 @@ impl Session {
         Ok(instance.map(|instance| (instance.program, instance.owner)))
     }
 
-    /// The module with this hash, from the shard of `object`.
+    /// Fetches a program's module from the shard of `object`, and verifies its hash.
     pub(super) fn module(&self, program: Digest, object: &Address) -> Result<Vec<u8>, Failure> {
         let is_elsewhere = !self.shard()?.contains(object);
         let object = is_elsewhere.then(|| AddressText(self.show(object)));
@@ -103,7 +111,7 @@ impl Session {
     }
 }
 
-/// What a module offers, or why a network would refuse it.
+/// Extracts a module's description. Fails with the reason if a network would refuse the module.
 pub(super) fn description_of(module: &[u8]) -> Result<Description, Failure> {
     describe(module).map_err(|failure| Failure::foreign(Exit::Failed, &failure.kind, &failure.text))
 }

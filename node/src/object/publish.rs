@@ -22,10 +22,10 @@ use smt_types::gas::LEAST_GAS;
 use smt_types::{Address, Digest};
 use std::time::{Duration, Instant};
 
-/// How often the progress of an upgrade is looked at.
-const LOOK: Duration = Duration::from_millis(100);
+/// The interval at which the progress of an upgrade is polled.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Longest upgrade that the command waits for.
+/// The longest wait for an upgrade to finish.
 const UPGRADE_PATIENCE: Duration = Duration::from_secs(600);
 
 pub(super) fn run(session: &Session, signer: &Signing, flags: &Publish) -> Result<Report, Failure> {
@@ -79,7 +79,7 @@ pub(super) fn prepare_upgrade(
     preview: &Preview,
     ask: (Option<&str>, bool),
 ) -> Result<Digest, Failure> {
-    let (new, program_bytes) = standing(session, signer, module)?;
+    let (new, program_bytes) = publication_needs(session, signer, module)?;
     let mut supplies = Supplies::default();
     if session.prices().is_some() {
         session.check_shard(object)?;
@@ -98,9 +98,12 @@ pub(super) fn prepare_upgrade(
     supplies.pass_on(session, signer, object).map(|()| program_hash(module))
 }
 
-/// The module if the signer has to publish it. And the bytes of an object's quota that it takes,
-/// because it is not the signer's program.
-pub(super) fn standing<'a>(
+/// Determines who publishes a program and who pays for its storage.
+///
+/// The first result is the module if the signer still has to publish it. The second is the number
+/// of bytes that the program takes from an object's quota, which is 0 unless another key has
+/// published it.
+pub(super) fn publication_needs<'a>(
     session: &Session,
     signer: &Signing,
     module: &'a [u8],
@@ -145,7 +148,8 @@ pub(super) fn create(
     create_from(session, signer, (&module, &flags.arguments), &flags.supplies, flags.yes)
 }
 
-/// Creates an object as the flags say, and reports it with what its gas will pay for.
+/// Creates an object according to the flags, and reports its address and how many calls its gas
+/// will pay for.
 fn create_from(
     session: &Session,
     signer: &Signing,
@@ -191,8 +195,9 @@ pub(super) fn init_arguments(
     })
 }
 
-/// Buys what is missing, publishes a program unless it is published, and creates an object with
-/// these supplies. If the object has to pay for its program, it gets the units for that too.
+/// Creates an object with the storage and gas in `supplies`. It first buys what is missing, and
+/// publishes the program if necessary. An object that has to pay for its program gets extra units
+/// for that.
 pub(super) fn deploy(
     session: &Session,
     signer: &Signing,
@@ -201,7 +206,7 @@ pub(super) fn deploy(
     ask: (Option<&str>, bool),
 ) -> Result<Address, Failure> {
     let ((new, program_bytes), program) =
-        (standing(session, signer, module)?, program_hash(module));
+        (publication_needs(session, signer, module)?, program_hash(module));
     supplies.units = supplies.units.saturating_add(units_for(program_bytes));
     provide(session, signer, (new, supplies), ask)?;
     upload(session, signer, new)?;
@@ -219,11 +224,13 @@ pub(super) fn deploy(
     if session.prices().is_some() || session.hrp != Hrp::Dev {
         check_created(session, signer, &object, program)?;
     }
-    // `create` has moved those that `init` has filled.
+    // The registry's `create` has already given the object enough of the key's units for the state
+    // that `init` wrote, so pass on only the rest.
     let moved =
         session.prices().and_then(|_| session.quota(&object).ok()).map_or(1, |quota| quota.units);
     supplies.units = supplies.units.saturating_sub(moved);
-    // Repeating the command would create a second object, so it does not fail.
+    // Only warn if this fails. An error would lead the user to repeat the command, which would
+    // create a second object.
     if let Err(failure) = supplies.pass_on(session, signer, &object) {
         say(&format!(
             "The object may lack storage and gas, which your key has kept. `object fund` buys \
@@ -234,9 +241,11 @@ pub(super) fn deploy(
     Ok(object)
 }
 
-/// Fails unless the signed state shows the object as the signer's. An endpoint that named its own
-/// object would get the storage that the signer has paid for, and the users' payments. A
-/// development network without prices spares the wait.
+/// Verifies in signed state that the new object belongs to the signer and runs `program`.
+///
+/// A dishonest endpoint could otherwise return the address of its own object, which would then get
+/// the storage that the signer has paid for, and the users' payments. The caller skips this wait on
+/// a development network without prices.
 fn check_created(
     session: &Session,
     signer: &Signing,
@@ -282,7 +291,7 @@ pub(super) fn upgrade(
                 let text = "the upgrade is still going on; `object call` shows when it is done";
                 return Err(Failure::text(Exit::Unfinished, "upgrading", text));
             }
-            (Some(_), _) => std::thread::sleep(LOOK),
+            (Some(_), _) => std::thread::sleep(POLL_INTERVAL),
         }
     }
 }

@@ -1,9 +1,13 @@
-//! Buys storage and gas.
+//! Buys storage and gas from a shard's registry. Storage is sold in *units* of 64 KiB, and the
+//! units of a key or an object form its *quota*.
 //!
-//! Nothing is bought twice. The payments go through the wallet's journal, so a repeated command
-//! continues them. What a command passes on to an object is first bought for the signer's key,
-//! where a repeated command finds it. And the memo for storage names the size that the quota is to
-//! have, so the registry would return a second payment.
+//! Repeating an interrupted command never buys anything twice:
+//!
+//! - Payments go through the wallet's journal, so a repeated command continues them.
+//! - Storage and gas for an object are first bought for the signer's key, where a repeated command
+//!   finds them.
+//! - The memo of a payment for storage states the quota's target size, so the registry would return
+//!   a second payment.
 
 use super::operate::{PATIENCE, Signing};
 use super::registry::{bytes, call, confirm};
@@ -22,20 +26,21 @@ use smt_types::limits::UNIT_BYTES;
 use smt_types::{Address, Amount};
 use smt_wallet::IntoFailure;
 
-/// The gas that a key needs for the calls of one command, apart from an upload. Even the last call
-/// is accepted only with `CALL_GAS`.
+/// The gas that a key needs for the calls of one command, not counting an upload. A call is
+/// accepted only if the key has at least `CALL_GAS` left, so that amount is included as a reserve
+/// for the last call.
 const COMMAND_GAS: u64 = CALL_GAS + 16_000_000;
 
-/// The gas of uploading and compiling a module, for each of its bytes, rounded up.
+/// The gas for uploading and compiling one byte of a module, rounded up.
 const MODULE_BYTE_GAS: u64 = 200;
 
-/// Units with their size, for people.
+/// Formats a number of storage units with their size in KiB.
 pub(super) fn units(count: u32) -> String {
     let kib = u64::from(count).saturating_mul(UNIT_BYTES >> 10);
     format!("{count} {} ({kib} KiB)", if count == 1 { "unit" } else { "units" })
 }
 
-/// What a key passes on to an object.
+/// The storage units and the gas that a key passes on to an object.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Supplies {
     pub(super) units: u32,
@@ -43,7 +48,8 @@ pub(super) struct Supplies {
 }
 
 impl Supplies {
-    /// Moves them from the signer's key to an object, on a network with prices.
+    /// Moves the units and the gas from the signer's key to `object`. Does nothing on a network
+    /// without prices.
     pub(super) fn pass_on(
         self,
         session: &Session,
@@ -61,9 +67,11 @@ impl Supplies {
     }
 }
 
-/// Says what a command needs, asks, and buys what the signer's key lacks: the gas for its own
-/// calls, the storage of a module that it will `upload`, and the `supplies` for an object.
-/// `question` is asked even if there is nothing to pay.
+/// Makes sure that the signer's key has what a command needs, and buys what is missing after asking
+/// the user.
+///
+/// The key needs gas for its own calls, storage for the module in `upload`, and the `supplies` that
+/// it will pass on to an object. `question` is asked even if there is nothing to pay.
 pub(super) fn provide(
     session: &Session,
     signer: &Signing,
@@ -90,13 +98,14 @@ pub(super) fn provide(
         if let Some(missing @ 1..) = needed.checked_sub(session.gas(&key)?.balance.0) {
             say("Your key needs gas for its own calls. `object release --gas` pays back what \
                  they leave.");
-            // The surplus spares the next commands a payment.
+            // Buy an extra `CALL_GAS`, so that the next commands need not pay again.
             purchase.add_gas(session, session.price_of_gas(missing.saturating_add(CALL_GAS))?)?;
         }
     }
     purchase.make(session, signer, (question, yes))?.map_or(Ok(()), |payment| payment.note())?;
-    // The journal may have had an equal payment of an interrupted command, whose gas has been used
-    // since.
+    // Check the key's gas again. The purchase may not have paid anything new, if it merely
+    // continued an equal payment of an interrupted command. The gas from that payment may have been
+    // spent since.
     if purchase.gas.is_some() && session.gas(&key)?.balance.0 < needed {
         let text = "the key still has too little gas. Repeat the command to buy what is missing";
         return Err(Failure::text(Exit::Unfinished, "not_funded", text));
@@ -104,7 +113,7 @@ pub(super) fn provide(
     Ok(())
 }
 
-/// The same for a command that only makes calls with the key's own gas.
+/// Calls `provide` for a command that needs nothing but gas for the key's own calls.
 pub(super) fn provide_gas(
     session: &Session,
     signer: &Signing,
@@ -117,7 +126,7 @@ pub(super) fn provide_gas(
 #[derive(Debug)]
 pub(super) struct Purchase {
     holder: Address,
-    /// The deposit, and the units that the quota has afterwards.
+    /// The deposit to pay for storage, and the quota's size in units afterwards.
     pub(super) storage: Option<(Amount, u32)>,
     /// The amount that is spent on gas.
     pub(super) gas: Option<Amount>,
@@ -128,7 +137,7 @@ impl Purchase {
         Purchase { holder, storage: None, gas: None }
     }
 
-    /// Adds the units that the quota lacks of `target`, and tells the user their price.
+    /// Adds the units that the quota needs to reach `target`, and tells the user their price.
     pub(super) fn add_storage(&mut self, session: &Session, target: u32) -> Result<(), Failure> {
         let (prices, quota) = (session.need_prices()?, session.quota(&self.holder)?);
         let missing = target.saturating_sub(quota.units);
@@ -157,7 +166,7 @@ impl Purchase {
         Ok(())
     }
 
-    /// Adds gas for an amount, and tells the user how much that is.
+    /// Adds the gas that `amount` buys, and tells the user how much gas that is.
     pub(super) fn add_gas(&mut self, session: &Session, amount: Amount) -> Result<(), Failure> {
         let gas = gas_for(session, amount, session.gas(&self.holder)?.balance.0)?;
         say(&format!(
@@ -168,9 +177,11 @@ impl Purchase {
         Ok(())
     }
 
-    /// Asks, pays with the signer's key or its sponsor, and waits for the registry's answers. Until
-    /// the caller notes the payment for gas that this returns, an equal purchase continues that
-    /// payment.
+    /// Asks for confirmation, pays with the signer's key or its sponsor, and waits for the
+    /// registry's answers.
+    ///
+    /// Returns the payment for gas, if there is one. Until the caller marks it as reported with
+    /// `note`, an equal purchase continues that payment instead of paying again.
     pub(super) fn make(
         &self,
         session: &Session,
@@ -188,15 +199,16 @@ impl Purchase {
         if total == 0 {
             return Ok(None);
         }
-        // Computed here, so that a node cannot name another payee.
+        // Compute the registry's address locally, so that a node cannot redirect the payment.
         let payee = if self.holder.is_object() {
             session.registry_for(&self.holder)
         } else {
             session.registry()?
         };
         let network = session.pinned()?;
-        // A payment that an interrupted command has signed is continued, and its money may have
-        // left already.
+        // When checking whether a key can afford the purchase, leave out payments that an
+        // interrupted command has already signed. Those payments are continued, and their money may
+        // have left the account already.
         let can_pay = |payer: &Address| {
             let open = network.journal(*payer).open_entries().map_err(IntoFailure::into_failure)?;
             let is_new = |(amount, memo): &&(Amount, String)| {
@@ -223,8 +235,8 @@ impl Purchase {
                 PATIENCE,
             ) {
                 Ok((paid, _)) => Ok(paid.reported),
-                // Somebody else has bought the units meanwhile, and the registry returns the
-                // deposit.
+                // Somebody else has bought the units meanwhile, so the registry returns the
+                // deposit. This counts as success.
                 Err(mut refused) if refused.kind == "already_funded" => Ok(refused.reported.take()),
                 Err(failure) => Err(failure),
             }
@@ -250,7 +262,7 @@ impl Purchase {
         })
     }
 
-    /// Says what to do if the key lacks money.
+    /// Builds the error, with advice, for a key that cannot pay `total`.
     fn too_poor(&self, session: &Session, signer: &Signing, total: u64) -> Failure {
         let (key, holder) =
             (session.show(&signer.key.public().address()), session.show(&self.holder));
@@ -273,7 +285,8 @@ impl Purchase {
     }
 }
 
-/// The gas that an amount buys, unless the registry would refuse to add so little to `balance`.
+/// Returns the gas that `amount` buys. Fails if `balance` plus that gas would be less than the
+/// registry's minimum.
 pub(super) fn gas_for(session: &Session, amount: Amount, balance: u64) -> Result<u64, Failure> {
     let gas = session
         .need_prices()?
@@ -289,13 +302,15 @@ pub(super) fn gas_for(session: &Session, amount: Amount, balance: u64) -> Result
     Ok(gas)
 }
 
-/// What payments cost together, given their amounts and memos.
+/// Returns the total cost of payments, given as amounts and memos, including the fee of each.
 fn with_fees<'a>(session: &Session, payments: impl Iterator<Item = &'a (Amount, String)>) -> u64 {
     let fee = session.prices().map_or(0, |prices| prices.fee.0);
     payments.map(|(amount, _)| amount.0.saturating_add(fee)).fold(0, u64::saturating_add)
 }
 
-/// The wallet's only key, if the user has named no key and that one can pay.
+/// Finds a *sponsor*, a key that pays in place of the signer. The sponsor is the wallet's only key.
+/// There is no sponsor if the user has named a signing key, or if the wallet's key has too little
+/// money.
 fn sponsor(
     signer: &Signing,
     can_pay: impl Fn(&Address) -> Result<bool, Failure>,

@@ -1,4 +1,5 @@
-//! Calls a registry, and asks the user before a call that cannot be undone.
+//! Helpers for calling a shard's registry, and for asking the user before a call that cannot be
+//! undone. The registry is the built-in object that manages programs, objects, storage and gas.
 
 use super::operate::{PATIENCE, Signing};
 use super::session::{Known, Session, usage};
@@ -7,7 +8,7 @@ use smt_ledger::objects::RegistryMethod;
 use smt_types::Address;
 use std::io::IsTerminal;
 
-/// What a command says that it signs.
+/// How the message "Signing … with …" refers to registry calls.
 pub(super) const CALLS: &str = "calls of the registry";
 
 pub(super) fn call(
@@ -19,7 +20,7 @@ pub(super) fn call(
     call_at(session.registry()?, signer, method, arguments)
 }
 
-/// Calls a method that answers what it pays to the signer.
+/// Calls a registry method that pays money to the signer, and returns the amount.
 pub(super) fn call_for_amount(
     session: &Session,
     signer: &Signing,
@@ -47,7 +48,7 @@ pub(super) fn encode(arguments: &impl serde::Serialize) -> Result<Vec<u8>, Failu
     Ok(bytes)
 }
 
-/// Fails if the object belongs to another key than the signer's.
+/// Fails if the object has an owner other than the signer's key.
 pub(super) fn check_owner(
     session: &Session,
     signer: &Signing,
@@ -63,12 +64,13 @@ pub(super) fn check_owner(
     })
 }
 
-/// A hash, an address or a part as an argument.
+/// Wraps bytes, such as a hash, an address or a part of a file, as a CBOR argument.
 pub(super) fn bytes(bytes: &[u8]) -> ciborium::Value {
     ciborium::Value::Bytes(bytes.to_vec())
 }
 
-/// Asks on the terminal unless the user has said `--yes`, and fails if the answer is no.
+/// Asks `question` on the terminal unless `yes` is set. Fails if the user does not agree, or if
+/// there is no terminal.
 pub(super) fn confirm(question: &str, yes: bool) -> Result<(), Failure> {
     if yes {
         return Ok(());

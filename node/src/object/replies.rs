@@ -1,4 +1,7 @@
-//! An object's pending messages, and `object retry` for those whose reply method has failed.
+//! Lists an object's pending messages, and implements `object retry`.
+//!
+//! When the reply to one of an object's messages arrives, the object runs a *reply method*. If that
+//! method fails, the message stays pending until somebody retries it.
 
 use super::cli::Retry;
 use super::operate::{PATIENCE, Signing};
@@ -8,7 +11,7 @@ use serde_json::json;
 use smt_base::output::{Exit, Failure, Report, lines};
 use smt_types::registry::RETRY;
 
-/// The lines that `object show` has about an object's pending messages, each with its label.
+/// Returns the labelled lines about an object's pending messages, for `object show`.
 pub(super) fn pending(object: &Known) -> Vec<(&'static str, String)> {
     let count = object.info.pending;
     let text = format!(
@@ -27,7 +30,8 @@ pub(super) fn pending(object: &Known) -> Vec<(&'static str, String)> {
     lines
 }
 
-/// Runs each reply, also after one has failed again, because replies do not depend on each other.
+/// Reruns the failed reply methods. If one fails again, the others still run, because replies do
+/// not depend on each other.
 pub(super) fn retry(session: &Session, signer: &Signing, flags: &Retry) -> Result<Report, Failure> {
     let object = session.find(&flags.object)?;
     let listed = object.info.failed_replies.iter().flatten().map(|failed| failed.number.0);

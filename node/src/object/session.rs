@@ -1,4 +1,7 @@
-//! A node, and the objects that it shows.
+//! The connection through which the `object` commands look up and read objects.
+//!
+//! The node is not trusted. A network is *pinned* when the wallet has stored its genesis, against
+//! which the node's claims can then be checked.
 
 use super::cli::Signer;
 use crate::wallet::choice::Choice;
@@ -21,8 +24,8 @@ use smt_wallet::remote::Remote;
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
-/// Pause between two looks at a quota.
-const LOOK: Duration = Duration::from_millis(100);
+/// The interval at which a quota is polled.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The endpoints of a network, and what the first one has reported about itself.
 #[derive(Debug)]
@@ -30,13 +33,14 @@ pub(super) struct Session {
     pub(super) remote: Remote,
     pub(super) info: NodeInfo,
     pub(super) hrp: Hrp,
-    /// New objects join the family of this address.
+    /// If set, new objects are created in the same *family* as this address. A family is a group of
+    /// objects in one shard that can call each other directly.
     pub(super) near: Option<Address>,
     choice: Choice,
     pinned: OnceLock<Network>,
 }
 
-/// An object and what it offers.
+/// An object, with the node's information about it and its program's description.
 #[derive(Debug)]
 pub(super) struct Known {
     pub(super) address: Address,
@@ -51,14 +55,16 @@ impl Known {
     }
 }
 
-/// A wrong command line. The text may have names from a description.
+/// Builds the error for a wrong command line. The text is sanitised, because it may contain names
+/// from an untrusted description.
 pub(super) fn usage(text: impl Into<String>) -> Failure {
     Failure::text(Exit::Usage, "usage", one_line(&text.into()))
 }
 
 impl Session {
-    /// Asks the node which network it belongs to. Its word counts only for reading a development
-    /// network that has no name in the wallet.
+    /// Asks the node which network it belongs to, and checks the answer against the pinned genesis.
+    /// For a development network that has no name in the wallet, that check is put off until a
+    /// command does more than read.
     pub(super) fn open(remote: Remote, choice: &Choice) -> Result<Session, Failure> {
         let info = remote.node_info()?;
         let hrp = Hrp::parse(&info.address_prefix);
@@ -81,8 +87,8 @@ impl Session {
         Ok(session)
     }
 
-    /// The same session, but it publishes programs in the shard of this address, and creates
-    /// objects in its family.
+    /// Makes the session publish programs in the shard of `address`, and create objects in its
+    /// family.
     pub(super) fn near(self, address: Option<&str>) -> Result<Session, Failure> {
         let near = address.map(|text| self.parse(text)).transpose()?;
         let (shard, own) = (near.map(|near| near.shard(self.info.level)), self.shard()?);
@@ -95,9 +101,12 @@ impl Session {
         Ok(Session { near, ..self })
     }
 
-    /// The node's network as the wallet has pinned it, unless the node has misstated it. With
-    /// another network's number, it would get signatures that are valid there. With another level
-    /// or other prices, it would misdirect or inflate deposits.
+    /// Returns the network as the wallet has pinned it, after checking that the node has described
+    /// it truthfully.
+    ///
+    /// By reporting another network's number, a node could obtain signatures that are valid there.
+    /// By reporting a false level, which determines the number of shards, it could send a deposit
+    /// to the wrong registry. By reporting false prices, it could inflate a deposit.
     pub(super) fn pinned(&self) -> Result<&Network, Failure> {
         if let Some(network) = self.pinned.get() {
             return Ok(network);
@@ -117,8 +126,8 @@ impl Session {
         Ok(self.pinned.get_or_init(|| network))
     }
 
-    /// Runs something that only reads, and again with a login if the node requires one. So most
-    /// reads need no passphrase.
+    /// Runs `read`, and repeats it after logging in if the node requires a login. Trying without a
+    /// login first means that most reads need no passphrase.
     pub(super) fn reading<T>(
         &self,
         signer: &Signer,
@@ -138,7 +147,8 @@ impl Session {
         address.to_bech32(self.hrp)
     }
 
-    /// An address of this network. Another text may be a secret, so the error does not repeat it.
+    /// Parses an address of this network. The error does not repeat the text, which might be a
+    /// secret pasted by mistake.
     pub(super) fn parse(&self, text: &str) -> Result<Address, Failure> {
         let wanted = self.hrp.as_str();
         match Address::parse(text) {
@@ -162,20 +172,22 @@ impl Session {
         convert::shard(&self.info.shard, self.info.level).map_err(unknown)
     }
 
-    /// The registry of the node's shard, unless [`Session::near`] has chosen another. Built-in
-    /// objects' addresses are computed here, so that a node cannot name another object.
+    /// Returns the address of the registry of the node's shard, or of the shard that
+    /// [`Session::near`] has chosen. The address is computed locally, so that a node cannot
+    /// substitute another object.
     pub(super) fn registry(&self) -> Result<Address, Failure> {
         self.near.map_or_else(|| self.shard().map(registry_of), |near| Ok(self.registry_for(&near)))
     }
 
-    /// The registry that knows an object.
+    /// Returns the address of the registry in the shard of `object`.
     pub(super) fn registry_for(&self, object: &Address) -> Address {
         registry_of(object.shard(self.info.level))
     }
 
-    /// An object by its address, or by the names `table` and `registry`. The description of a
-    /// published program is the node's word, which suffices for reading. Sign only on that of
-    /// [`Session::verified`].
+    /// Looks up an object by its address, or by one of the names `table` and `registry`.
+    ///
+    /// The description of a published program comes from the node unverified, which is good enough
+    /// for reading. Before signing a call, use [`Session::verified`] instead.
     pub(super) fn find(&self, name: &str) -> Result<Known, Failure> {
         let address = match name {
             "table" => built_in(self.shard()?),
@@ -222,7 +234,7 @@ impl Session {
         Ok(values::read(&method.returns, &found.answer.0, self.hrp))
     }
 
-    /// `None` if storage and calls are free.
+    /// Returns the network's prices, or `None` if storage and calls are free.
     pub(super) fn prices(&self) -> Option<Prices> {
         self.info.limits.prices.as_ref().map(|prices| Prices {
             fee: Amount(prices.fee.0),
@@ -236,13 +248,14 @@ impl Session {
         self.prices().ok_or_else(|| Failure::text(Exit::Failed, "no_prices", text))
     }
 
-    /// The amount that buys so much gas.
+    /// Returns the amount of money that buys `gas`.
     pub(super) fn price_of_gas(&self, gas: u64) -> Result<Amount, Failure> {
         self.need_prices()?.price_of_gas(gas).ok_or_else(|| usage("no amount buys so much gas"))
     }
 
-    /// Fails for an object of another shard. A node reports a key's quota and gas only in its own
-    /// shard, and its registry knows no others.
+    /// Fails if `holder` is an object outside the node's shard. Storage and gas for an object pass
+    /// through the signer's key, and a node reports that key's quota and gas only for its own
+    /// shard. That shard's registry cannot pass them on to an object in another shard.
     pub(super) fn check_shard(&self, holder: &Address) -> Result<(), Failure> {
         let shard = holder.shard(self.info.level);
         if holder.is_object() && shard != self.shard()? {
@@ -262,7 +275,7 @@ impl Session {
             .call::<methods::GetQuota>(&ByAddress { address: AddressText(self.show(holder)) })
     }
 
-    /// Waits until a quota is as wanted. `None` if it is not after `patience`.
+    /// Polls a quota until `is_wanted` holds. Returns `None` if it still does not after `patience`.
     pub(super) fn await_quota(
         &self,
         holder: &Address,
@@ -275,12 +288,12 @@ impl Session {
             if quota.is_some() || started.elapsed() > patience {
                 return Ok(quota);
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 }
 
-/// A method by its name.
+/// Finds a callable method by name. The error lists the available methods.
 pub(super) fn method<'a>(description: &'a Description, name: &str) -> Result<&'a Method, Failure> {
     let callable = || description.methods.iter().filter(|method| method.is_listed());
     callable().find(|method| method.name == name).ok_or_else(|| {

@@ -1,4 +1,8 @@
-//! `show`, `fund`, `release`, `remove` and sealing: the storage and the gas of objects and keys.
+//! The commands that manage the storage and the gas of objects and keys: `show`, `fund`, `release`,
+//! `remove`, and sealing.
+//!
+//! A *holder* is a key or an object. Its *quota* is the storage for which it has paid a deposit,
+//! counted in units of 64 KiB.
 
 use super::cli::{Fund, Release, Remove};
 use super::operate::Signing;
@@ -14,10 +18,10 @@ use smt_ledger::objects::{RegistryMethod, units_for};
 use smt_types::{Address, Digest};
 use std::time::Duration;
 
-/// Longest removal that the command waits for.
+/// The longest wait for a removal to finish.
 const REMOVE_PATIENCE: Duration = Duration::from_secs(600);
 
-/// A key by its address, or an object that exists.
+/// Resolves `name` to the address of a key, or of an object that exists.
 pub(super) fn holder(session: &Session, name: &str) -> Result<Address, Failure> {
     match session.parse(name) {
         Ok(key) if !key.is_object() => Ok(key),
@@ -25,7 +29,7 @@ pub(super) fn holder(session: &Session, name: &str) -> Result<Address, Failure> 
     }
 }
 
-/// The holder that was named, or else the signer's key.
+/// Resolves `name` to a holder's address, or returns the signer's address if there is no name.
 fn holder_or_own(
     session: &Session,
     signer: &Signing,
@@ -38,7 +42,8 @@ fn free_units(quota: &QuotaInfo) -> u32 {
     quota.units.saturating_sub(units_for(quota.used_bytes.0))
 }
 
-/// Whether a key may have published a program. A quota lists only so many of them.
+/// Returns whether the key with this quota may have published `program`. A quota lists a limited
+/// number of programs, so a full list cannot rule that out.
 pub(super) fn may_hold(quota: &QuotaInfo, program: Digest) -> bool {
     quota.programs.contains(&program.into()) || quota.programs.len() >= QUOTA_PROGRAMS_MAX
 }
@@ -73,7 +78,8 @@ pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failur
         }
     }
     let (used, capacity) = (quota.used_bytes.0, quota.capacity_bytes.0);
-    // A key buys only what its programs take, so its quota is always nearly full.
+    // Warn only for objects. A key buys just what its programs need, so its quota is always nearly
+    // full.
     let is_nearly_full = object.is_some() && used > (capacity / 10).saturating_mul(9);
     let flag =
         if is_nearly_full { ", nearly full: calls that store more will soon fail" } else { "" };
@@ -164,7 +170,7 @@ pub(super) fn release(
     pay_back(session, signer, &holder, (count, with_gas), "")
 }
 
-/// Asks before an object is sealed. Returns what to tell the user afterwards.
+/// Asks for confirmation before an object is sealed. Returns the message to print afterwards.
 pub(super) fn confirm_seal(
     session: &Session,
     signer: &Signing,
@@ -202,8 +208,9 @@ pub(super) fn remove(
             format!("removed {}", flags.name),
         ),
     };
-    // A removed object's gas has joined the key's, and the registry releases only whole balances.
-    // Removing a program takes gas too.
+    // If the key still has programs, do not pay out any gas, because removing those programs will
+    // need gas too. Paying out only the removed object's gas is not possible: it has been added to
+    // the key's gas, and the registry releases only a whole balance.
     let keeps_gas = session.prices().is_some() && !session.quota(&key)?.programs.is_empty();
     let with_gas = !keeps_gas && gas::is_worth_releasing(session, &key)?;
     let mut report = pay_back(session, signer, &key, (freed, with_gas), &done)?;
@@ -225,7 +232,7 @@ pub(super) fn remove(
     Ok(report)
 }
 
-/// Returns how many units this frees in the key's quota.
+/// Removes one of the key's programs. Returns how many units this frees in the key's quota.
 fn remove_program(
     session: &Session,
     signer: &Signing,
@@ -234,7 +241,8 @@ fn remove_program(
 ) -> Result<u32, Failure> {
     let key = signer.key.public().address();
     let quota = session.quota(&key)?;
-    // A secret key has 64 hex digits too, and the call would publish it.
+    // Check before sending the hash. A secret key pasted by mistake has 64 hex digits too, and the
+    // call would publish it.
     if !may_hold(&quota, program) {
         let text = format!(
             "the key {} has no such program in this shard. It was removed already, or is another \
@@ -248,7 +256,8 @@ fn remove_program(
     Ok(free_units(&session.quota(&key)?).saturating_sub(free_units(&quota)))
 }
 
-/// Returns how many units this moves to the key's quota.
+/// Removes an object, and waits until its state is deleted. Returns how many units this moves to
+/// the key's quota.
 fn remove_object(
     session: &Session,
     signer: &Signing,
@@ -270,7 +279,8 @@ fn remove_object(
     Ok(freed)
 }
 
-/// Releases `count` units and perhaps all gas, and reports that after what else was `done`.
+/// Releases `count` units of `holder`, and all its gas if `with_gas` is set. The report begins with
+/// the text `done`.
 fn pay_back(
     session: &Session,
     signer: &Signing,

@@ -1,11 +1,11 @@
-//! Files that `smt-node object` writes: the folder of a new program, and clients. The SDK and the
-//! client library come with them, so that they work without this project's sources.
+//! The embedded files that `smt-node object` writes for new programs and for clients. They include
+//! the SDK and the client libraries, so that the result works without this project's sources.
 
 use smt_base::output::Failure;
 use smt_codegen::Language;
 use std::path::Path;
 
-/// Files by their path in the new folder.
+/// Embeds the named files from the folder `$from`, as pairs of a path under `$to` and the content.
 macro_rules! files {
     ($from:literal, $to:literal: $($name:literal)*) => { [$((concat!($to, $name), include_str!(concat!($from, $name)))),*] };
 }
@@ -13,7 +13,7 @@ macro_rules! files {
 /// The SDK for programs and the templates, by their path in `sdk`. `build.rs` lists them.
 const SOURCES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/sdk.rs"));
 
-/// The libraries that clients stand on.
+/// The files of the Python client library.
 const PYTHON: [(&str, &str); 38] = files!("../../../sdk/python/smt_client/", "smt_client/":
     "__init__.py" "background.py" "blocking.py" "calls.py" "channel.py" "codec.py" "committee.py" "connection.py" "download.py" "endpoints.py"
     "error.py" "evidence.py" "form.py" "history.py" "history_receipt.py" "journal.py" "key.py" "locks.py" "network.py" "object.py" "operation.py" "patch.py"
@@ -21,7 +21,7 @@ const PYTHON: [(&str, &str); 38] = files!("../../../sdk/python/smt_client/", "sm
     "delivery.py" "gas.py" "login.py" "page.py" "presence.py"
 );
 const TYPESCRIPT: [(&str, &str); 5] = [
-    // Without it, a CommonJS project would read the library as CommonJS.
+    // Without this `package.json`, a CommonJS project would load the library as CommonJS.
     (
         "smt-client/package.json",
         "{ \"type\": \"module\", \"main\": \"index.js\", \"private\": true }\n",
@@ -32,14 +32,14 @@ const TYPESCRIPT: [(&str, &str); 5] = [
     ("smt-client/react.d.ts", include_str!("../../../sdk/typescript/dist/react.d.ts")),
 ];
 
-/// Writes a file and the folders above it.
+/// Writes a file, and creates its parent folders.
 pub(super) fn write(folder: &Path, name: &str, content: impl AsRef<[u8]>) -> Result<(), Failure> {
     let path = folder.join(name);
     let made = path.parent().map_or(Ok(()), std::fs::create_dir_all);
     made.and_then(|()| std::fs::write(&path, content)).map_err(|error| Failure::file(&path, &error))
 }
 
-/// The files of the copy of a client library.
+/// Returns the paths and contents of the files that make up a copy of the client library.
 pub(super) fn library_files(language: Language) -> Vec<(String, Vec<u8>)> {
     let files = match language {
         Language::Typescript => &TYPESCRIPT[..],

@@ -15,11 +15,11 @@ const PAUSE_MIN: Duration = Duration::from_secs(1);
 /// Longest pause before a restart.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 
-/// The name of the global proof's circuit, if this network can be proven here. `circuits` is the
-/// directory of `--circuits`.
+/// Checks that this machine can prove the network, and returns the name of the global proof's
+/// circuit. `circuits` is the directory given with `--circuits`.
 ///
 /// # Errors
-/// Why it cannot be proven, for people.
+/// A message for the user that explains why the network cannot be proven.
 pub fn provable(genesis: &Genesis, circuits: Option<&Path>) -> Result<&'static str, String> {
     let key = key_of(genesis)?;
     for circuit in key.circuits() {
@@ -86,8 +86,8 @@ async fn run(circuits: Option<&Path>, url: &str) -> std::io::Result<std::process
     if let Some(circuits) = circuits {
         command.arg("--circuits").arg(circuits);
     }
-    // The child ends when its standard input closes, however this process ends. Standard output
-    // belongs to others.
+    // The child exits when its standard input closes, which happens however this process ends.
+    // Discard the child's standard output, because other programs read ours.
     command.stdin(Stdio::piped()).stdout(Stdio::null()).kill_on_drop(true);
     // Keep Ctrl-C in a terminal from reaching the child.
     #[cfg(unix)]

@@ -1,4 +1,7 @@
-//! The command line of `smt-node prove`.
+//! The command line and the main loop of `smt-node prove`.
+//!
+//! There are two circuits. `Step` proves a triangle of shards from their signed headers, and `Join`
+//! combines the proofs of three triangles into one.
 
 use super::source::Source;
 use crate::installation::{find_circuit, key_folder};
@@ -20,24 +23,24 @@ use std::time::{Duration, Instant};
 
 /// Exit code of a prover that would fail again after a restart.
 pub(super) const HOPELESS: u8 = 2;
-/// Niceness: the lowest priority.
+/// The prover's nice value, which gives it the lowest priority.
 const NICE: i32 = 19;
-/// Pause when there is nothing to prove, or no node.
+/// The pause when there is nothing to prove, or the node cannot be reached.
 const PAUSE: Duration = Duration::from_secs(1);
 /// Pause before looking again for a proof or a header that is missing.
 const WAITING: Duration = Duration::from_secs(3);
-/// Interval between progress reports, on a terminal and elsewhere.
+/// The intervals between progress reports, on a terminal and in a log.
 const REPORT: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(10)];
 
 /// Prove the state of a network, cut after cut.
 ///
 /// A triangle of up to 27 shards (9 with committees of four or nine) is proven when something in it
-/// has changed, and otherwise every ten minutes. In a larger network these proofs are joined by
-/// threes, up to one proof of all shards.
+/// has changed, and otherwise every ten minutes. In a larger network, these proofs are joined three
+/// at a time until one proof covers all shards.
 ///
-/// One prover can do all that. With --triangle several share the work, and take over from each
-/// other. A prover keeps no state and can be killed at any time. `smt-node dev` starts one itself,
-/// and so does `smt-node run` with --circuits.
+/// One prover can do all of this. With --triangle, several provers share the work and take over
+/// from each other. A prover keeps no state and can be killed at any time. `smt-node dev` starts
+/// one itself, and so does `smt-node run` with --circuits.
 #[derive(Debug, Args)]
 pub struct ProveCommand {
     /// URL of a node of the network.
@@ -52,8 +55,8 @@ pub struct ProveCommand {
     /// are late.
     #[arg(long, value_name = "WORD", default_value = "root")]
     triangle: ShardAddress,
-    /// Wait at least this long for another prover before taking over. Twice the time of this
-    /// prover's last proof counts if that is longer.
+    /// Wait at least this long for another prover before taking over. If this prover's last proof
+    /// took more than half as long, it waits twice the time of that proof.
     #[arg(long, value_name = "SECONDS", default_value_t = 180, value_parser = clap::value_parser!(u64).range(1..))]
     patience: u64,
     /// Prove an unchanged triangle again after this time, so that its proof does not look
@@ -70,7 +73,7 @@ pub struct ProveCommand {
     /// and memory.
     #[arg(long)]
     json: bool,
-    /// Exit when standard input closes: when the parent process ends.
+    /// Exit when standard input closes, which happens when the parent process ends.
     #[arg(long, hide = true)]
     child: bool,
 }
@@ -80,7 +83,8 @@ fn say(text: &str) {
     output::say(&format!("prover: {text}"));
 }
 
-/// Reports the progress of long steps. `keys` is the directory of proving keys.
+/// Returns a callback that reports the progress of long steps. `keys` is the directory of proving
+/// keys.
 fn reporter(keys: &Path) -> impl FnMut(Progress) {
     let [terminal, file] = REPORT;
     let every = if io::stderr().is_terminal() { terminal } else { file };
@@ -114,7 +118,7 @@ impl ProveCommand {
     pub fn run(&self) -> anyhow::Result<ExitCode> {
         if self.child {
             std::thread::spawn(|| {
-                // On end of file as on an error, the parent is gone.
+                // Both end of file and a read error mean that the parent is gone.
                 drop(io::stdin().read_to_end(&mut Vec::new()));
                 std::process::exit(0);
             });
@@ -122,7 +126,8 @@ impl ProveCommand {
         if let Err(error) = rustix::process::nice(NICE) {
             tracing::warn!(%error, "cannot lower the prover's priority");
         }
-        // If memory runs out, Linux should kill this process first. Other systems lack the file.
+        // Ask Linux to kill this process first if memory runs out. Ignore errors, because other
+        // systems lack this file.
         drop(std::fs::write("/proc/self/oom_score_adj", "900"));
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         let threads = self.threads.unwrap_or(cores.saturating_sub(1).max(1));
@@ -141,12 +146,12 @@ impl ProveCommand {
                     tracing::debug!(%error, "no node yet");
                     std::thread::sleep(PAUSE);
                 }
-                Err(error) => return hopeless(&error),
+                Err(error) => return fail_permanently(&error),
             }
         };
         match self.work(source) {
             Ok(()) => Ok(ExitCode::SUCCESS),
-            Err(error) => hopeless(&error),
+            Err(error) => fail_permanently(&error),
         }
     }
 
@@ -157,8 +162,7 @@ impl ProveCommand {
             step == home,
             "triangle {home} has no proof of its own in this network; use --triangle {step}"
         );
-        // Any prover may have to take over a `Join`, so it should not find out only then that it
-        // cannot.
+        // Any prover may have to take over a `Join`, so check now that its circuit is installed.
         for CircuitKey { name, .. } in source.key.circuits().skip(1) {
             find_circuit(self.circuits.as_deref(), name)?;
         }
@@ -174,20 +178,21 @@ impl ProveCommand {
             .run()
     }
 
-    /// Prints a line for programs, if --json is set.
+    /// Prints a line of JSON if --json is set.
     fn print_json(&self, line: &Value) -> io::Result<()> {
         if self.json { output::print(&line.to_string()) } else { Ok(()) }
     }
 }
 
-/// A prover at work.
+/// The state of a running prover.
 struct Session<'a> {
     command: &'a ProveCommand,
     source: Source,
     worker: Worker,
-    /// The open circuits. `Join` needs much memory, so it is opened only for its first proof.
+    /// The circuits that are loaded, by name. `Join` needs a lot of memory, so it is loaded only
+    /// for its first proof.
     provers: BTreeMap<&'static str, Prover>,
-    /// What was last said about waiting or failing.
+    /// The last message that was printed about waiting or failing.
     status: String,
 }
 
@@ -217,7 +222,8 @@ impl Session<'_> {
         }
     }
 
-    /// Most reasons last for many attempts, so each is said once.
+    /// Sleeps for `time`, and prints the reason unless it is the same as last time. Most reasons
+    /// persist for many attempts.
     fn pause(&mut self, time: Duration, why: String) {
         if self.status != why {
             say(&why);
@@ -255,8 +261,9 @@ impl Session<'_> {
         Ok(vacant.insert(prover))
     }
 
-    /// Makes a proof. Returns whether it is one for nodes: a `Step` over closing headers only leads
-    /// to the next.
+    /// Makes one proof. Returns whether it is a finished proof for nodes. That is not the case for
+    /// a `Step` over the headers that close a committee, which only serves as input to the next
+    /// proof.
     fn prove(&mut self, job: Job) -> anyhow::Result<bool> {
         let (triangle, round, started) = (job.triangle, job.round, Instant::now());
         let (circuit, keys) = (self.source.key.circuit(triangle), self.source.key.keys.clone());
@@ -276,7 +283,8 @@ impl Session<'_> {
             .prove_in_stages(&statement.inputs, &mut |stage| usage.stage(stage))
             .context("proving")?;
         let proof = statement.with_proof(&points);
-        // Better detect that here than at every node.
+        // Verify the proof here, so that a damaged key is detected before every node rejects its
+        // proofs.
         ensure!(
             keys.verify(&proof, &job.claim.origin),
             "the proving key of {} is damaged: its proof is invalid",
@@ -292,7 +300,7 @@ impl Session<'_> {
     }
 }
 
-fn hopeless(error: &anyhow::Error) -> anyhow::Result<ExitCode> {
+fn fail_permanently(error: &anyhow::Error) -> anyhow::Result<ExitCode> {
     say(&format!("{error:#}"));
     Ok(ExitCode::from(HOPELESS))
 }

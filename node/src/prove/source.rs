@@ -1,4 +1,7 @@
-//! A prover's view of the network, through one endpoint.
+//! Fetches what a prover needs from one endpoint, and submits the finished proofs.
+//!
+//! A `Step` proves a triangle of shards from their signed headers, and a `Join` combines the proofs
+//! of three triangles.
 
 use anyhow::{Context, ensure};
 use smt_api::convert::{hand_overs, header_signatures};
@@ -29,19 +32,19 @@ use std::panic::resume_unwind;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-/// How often a request is repeated while the node is busy, or lacks a header that should be on its
-/// way.
+/// How many times a request is retried if the node is busy, or lacks a header that should arrive
+/// soon.
 const RETRIES: usize = 3;
-/// Pause before each of these attempts.
+/// The pause before each retry.
 const RETRY_PAUSE: Duration = Duration::from_millis(300);
-/// Requests at a time. Several provers may share the 64 connections that an endpoint allows one
-/// address.
+/// The maximum number of concurrent requests. It is low because several provers may share the 64
+/// connections that an endpoint allows per address.
 const REQUESTS_MAX: usize = 9;
 
-/// A node and its network.
+/// A connection to a node, with what the prover knows about the node's network.
 pub struct Source {
     client: Client,
-    /// The genesis of the `Step`s' triangles that were needed so far.
+    /// A cache of the genesis state of each triangle for which a `Step` has been needed.
     starts: Mutex<BTreeMap<ShardAddress, Arc<Start>>>,
     /// The genesis state that the network's proofs start from.
     pub origin: Origin,
@@ -51,7 +54,7 @@ pub struct Source {
     pub genesis_hash: Digest,
 }
 
-/// A triangle at genesis, in shard order.
+/// The headers and committees of a triangle's shards at genesis, in shard order.
 struct Start {
     headers: Vec<SnapshotHeader>,
     committees: Vec<Arc<Committee>>,
@@ -63,11 +66,12 @@ pub fn at_epoch(shard: ShardAddress, epoch: Epoch) -> SnapshotQuery {
     SnapshotQuery { shard: shard.into(), epoch: Some(Decimal(epoch.0)), round: None }
 }
 
-/// A shard's certified header as the node reports it, without its changed links. The header of
-/// epoch 0 has no signatures.
+/// Fetches a shard's certified header without verifying it. The result's `changes`, which lists the
+/// channels to other shards that the cut has changed, is left empty. The header of epoch 0 has no
+/// signatures.
 ///
 /// # Errors
-/// The node does not answer, or its answer is no header.
+/// The node does not answer, or its answer is not a header.
 pub fn header(client: &Client, query: &SnapshotQuery) -> anyhow::Result<CertifiedHeader> {
     certified(client.call::<methods::GetSnapshot>(query)?)
 }
@@ -75,7 +79,7 @@ pub fn header(client: &Client, query: &SnapshotQuery) -> anyhow::Result<Certifie
 fn certified(Snapshot { header, signatures, .. }: Snapshot) -> anyhow::Result<CertifiedHeader> {
     Ok(CertifiedHeader {
         header: SnapshotHeader::from_bytes(&header.0, MAX_MESSAGE_BYTES)?,
-        // Not part of a statement.
+        // Leave `changes` empty, because the circuits do not use it.
         changes: LinkChanges::default(),
         signatures: Bounded::truncated(header_signatures(&signatures)?),
     })
@@ -85,7 +89,8 @@ fn failed(error: impl Into<anyhow::Error>) -> WorkError {
     WorkError::Node(format!("{:#}", error.into()))
 }
 
-/// `None` if the endpoint works, but nobody serves that part of a shard's state.
+/// Converts a reply to `None` if the endpoint works, but no replica serves the requested part of a
+/// shard's state.
 fn unless_silent<T>(reply: Result<T, ClientError>) -> Result<Option<T>, WorkError> {
     use ErrorKind::{Behind, NotYet, Pruned, ShardUnavailable};
     match reply {
@@ -136,7 +141,7 @@ impl Source {
         Ok(Source { client, starts: Mutex::default(), origin, key, genesis_hash })
     }
 
-    /// Submits a proof. Returns whether it was news to the node.
+    /// Submits a proof. Returns whether the node accepted it as new.
     ///
     /// # Errors
     /// The node does not answer, or refuses the proof.
@@ -146,8 +151,8 @@ impl Source {
             .accepted)
     }
 
-    /// Calls a method, and again after a pause if the node is busy or answers with an error that is
-    /// `transient`.
+    /// Calls a method, and retries after a pause if the node is busy or answers with one of the
+    /// `transient` errors.
     fn call<M: MethodDef>(
         &self,
         params: &M::Params,
@@ -181,7 +186,8 @@ impl Source {
                 .replicas
                 .iter()
                 .map(|replica| ReplicaKeys::from_bytes(&replica.record.0, 192));
-            // The genesis header names this committee, so other keys would give no proof.
+            // The keys need no check here. The genesis header commits to this committee, so false
+            // keys could not yield a proof.
             Ok(Arc::new(Committee::assume_possessed(
                 self.origin.network,
                 shard,
@@ -198,6 +204,7 @@ impl Source {
         Ok(start)
     }
 
+    /// Fetches the hand-overs of `shard`, and verifies them from its genesis committee on.
     fn committees(&self, shard: ShardAddress) -> anyhow::Result<Succession> {
         let start = self.start(shard.prefix(self.origin.tiling.step_level()).unwrap_or(shard))?;
         let first = start
@@ -231,7 +238,9 @@ impl smt_proofs::Source for Source {
             reply => reply.map_err(failed)?,
         };
         let tiling = self.origin.tiling;
-        // The endpoint compares the `Join`s below the root with genesis.
+        // Work out the root of the triangle's genesis state, from which its proof must start. We
+        // can do that for a `Step` and for the top triangle. For any other `Join`, `origin` is
+        // `None`, and we rely on the endpoint to have checked where the proof starts.
         let of_root = (triangle == ShardAddress::ROOT).then_some(self.origin.global_root);
         let origin =
             if tiling.is_step(triangle) { root_over(&self.genesis(triangle)?) } else { of_root };
@@ -258,7 +267,8 @@ impl smt_proofs::Source for Source {
         reply.map(certified).transpose().map_err(failed)
     }
 
-    /// Asks for several at once, because the node takes seconds to give up on a dead shard.
+    /// Fetches the headers of `shards` for a round. The requests run in parallel, because the node
+    /// takes seconds to give up on a dead shard.
     fn cut(
         &self,
         shards: &[ShardAddress],
@@ -284,8 +294,9 @@ impl smt_proofs::Source for Source {
     fn parts(&self, shard: ShardAddress, epoch: Epoch) -> Result<Option<StateParts>, WorkError> {
         let query = StatePartsQuery { shard: shard.into(), epoch: Decimal(epoch.0) };
         let parts = match self.call::<methods::GetStateParts>(&query, &[]) {
-            // The endpoint passes on the error of a single replica, which may lie. Without the
-            // parts, the shard counts as changed.
+            // Do not fail on an error reply, because the endpoint forwards it from a single
+            // replica, which may be Byzantine. The parts of the state only serve to tell whether
+            // the shard has changed, so without them the shard just counts as changed.
             Err(error) if error.kind().is_some() => None,
             reply => reply.map_err(failed)?.parts,
         };

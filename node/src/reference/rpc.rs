@@ -45,7 +45,7 @@ const TEMPLATES: [(&str, &str); 5] = [
     ("formats.md", include_str!("rpc/formats.md")),
 ];
 
-/// File name and text of each page.
+/// Renders all pages, and returns the file name and the text of each.
 ///
 /// # Panics
 /// If a template has an unknown placeholder. A test generates all pages.
@@ -202,7 +202,7 @@ fn tables() -> Placeholders {
     .into()
 }
 
-/// Values of the worked example.
+/// Returns the placeholders for the worked example, a signed payment with its receipt and proofs.
 fn worked_example() -> Placeholders {
     let signed = example::signed_payment();
     let (payment, called) = (&signed.payment, example::signed_operation());
@@ -281,7 +281,9 @@ fn method_section(method: &MethodRow, described: &Value, types: &Value) -> Strin
     text
 }
 
-/// The parameters of an example call. Topics differ in what they need, so that one is written out.
+/// Returns the parameters of an example call. They are written by hand for methods whose generated
+/// example would not be valid or helpful, such as `smt_subscribe`, whose topics need different
+/// parameters.
 fn call_example(method: &MethodRow) -> Value {
     match method.name {
         "smt_subscribe" => {
@@ -314,7 +316,7 @@ fn type_section(name: &str, schema: &Value, types: &Value) -> String {
     format!("## {name}\n\n{}\n\n{table}", string(&schema["description"])).trim_end().to_owned()
 }
 
-/// The values of an enum, or the fields of a struct with the optional ones last.
+/// Renders a table of an enum's values, or of a struct's fields with the optional ones last.
 fn type_table(schema: &Value, types: &Value) -> Option<String> {
     if schema["oneOf"].is_array() {
         let value = |value: &Value| {
@@ -332,8 +334,8 @@ fn type_table(schema: &Value, types: &Value) -> Option<String> {
     field_table("field", names.map(|name| (name, &fields[name], required.contains(&name))), types)
 }
 
-/// A table of fields, each given as name, schema and whether it is required. `None` if there are no
-/// fields.
+/// Renders a table of fields, each given as its name, its schema and whether it is required.
+/// Returns `None` if there are no fields.
 fn field_table<'a>(
     heading: &str,
     fields: impl Iterator<Item = (&'a str, &'a Value, bool)>,
@@ -365,7 +367,8 @@ fn lines(rows: impl Iterator<Item = String>) -> String {
     rows.collect::<Vec<_>>().join("\n")
 }
 
-/// One row of a table. Cells hold prose of our own without line breaks; a bar would end a cell.
+/// Renders one row of a table. The cells are our own text without line breaks, so only `|` needs
+/// escaping.
 fn row(cells: &[&str]) -> String {
     let cells: Vec<String> = cells.iter().map(|cell| cell.replace('|', "\\|")).collect();
     format!("| {} |", cells.join(" | "))
@@ -382,7 +385,7 @@ fn cost(method: &MethodRow) -> String {
     }
 }
 
-/// Links the named types in a label.
+/// Turns the type names in a label into links.
 fn link(label: &str, types: &Value) -> String {
     let word = |word: &str| match word {
         "Error" => "[Error](errors.md)".to_owned(),
@@ -400,22 +403,24 @@ fn anchor(heading: &str) -> String {
         .collect()
 }
 
-/// Puts the worked example's values where a type knows only some bytes or some text.
+/// Replaces the generic bytes and texts in a generated example with values from the worked example.
+/// `key` is the name of the field that holds `value`.
 fn realistic(key: &str, value: Value) -> Value {
     let payment = example::signed_payment();
     match (key, value) {
-        // Exactly one of the two is ever there.
+        // An outcome holds either a result or an error, never both, so drop the error.
         ("outcomes", Value::Object(mut map)) => {
             map.remove("error");
             map.into_iter().map(|(key, value)| (key.clone(), realistic(&key, value))).collect()
         }
-        // Its message names its stage.
+        // Leave an error unchanged. Its message mentions the value of its field `stage`, so
+        // replacing that value would make the two disagree.
         ("error", error) => error,
         (_, Value::Object(map)) => {
             map.into_iter().map(|(key, value)| (key.clone(), realistic(&key, value))).collect()
         }
         (key, Value::Array(items)) => items.into_iter().map(|item| realistic(key, item)).collect(),
-        // Other fields of this name are counts.
+        // Replace only encoded payments. Other fields named `payments` are counts.
         ("payments", Value::String(text)) if text.parse::<u64>().is_err() => {
             hex::encode(payment.to_bytes()).into()
         }

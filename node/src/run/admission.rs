@@ -1,4 +1,8 @@
-//! Explains to a node without a seat how it gets into a closed network.
+//! Checks the settings for admission to a closed network. On such a network, a replica serves a
+//! node that has no seat only if the replica was started with `--admit` and that node's peer id.
+//!
+//! Operators admit peers by a setting instead of a certificate or a vote, because one organisation
+//! runs all nodes of a closed network.
 
 use super::settings::RunSettings;
 use anyhow::ensure;
@@ -7,8 +11,9 @@ use smt_replica::peers::Identity;
 use smt_types::Genesis;
 use std::path::Path;
 
-/// Refuses a follower that no replica can have admitted, and a list of peers that would keep nobody
-/// out.
+/// Rejects settings that cannot work. On a closed network, a follower needs a permanent identity,
+/// or no replica can have admitted it. On an open network, `admit` is an error because it would
+/// keep nobody out.
 pub(crate) fn check(settings: &RunSettings, genesis: &Genesis, state: &Path) -> anyhow::Result<()> {
     if !genesis.is_closed() {
         ensure!(
@@ -27,7 +32,8 @@ pub(crate) fn check(settings: &RunSettings, genesis: &Genesis, state: &Path) -> 
     Ok(())
 }
 
-/// A replica gives no reason when it refuses a peer.
+/// Returns the reminder that a follower of a closed network prints at its start. It is needed
+/// because a replica gives no reason when it refuses a peer.
 pub(super) fn reminder(peer: PeerId) -> String {
     format!(
         "smt-node: this network is closed, so only replicas that run with --admit {peer} serve \

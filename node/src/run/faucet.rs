@@ -1,5 +1,5 @@
-//! Checks the settings of a faucet with its own key against the network, and fills in their
-//! defaults.
+//! Checks the settings of a faucet (`--faucet-key`) against the network, and fills in the defaults
+//! of its limits.
 
 use super::settings::RunSettings;
 use anyhow::ensure;
@@ -8,15 +8,15 @@ use smt_server::faucet::Allowance;
 use smt_types::{Address, Genesis, Limits, NetworkKind, ShardAddress};
 use std::num::NonZeroU64;
 
-/// The default payment buys so many units of storage in an empty shard, which is enough for dozens
-/// of programs.
+/// The number of storage units that the default payment buys in an empty shard. That is enough for
+/// dozens of programs.
 const UNITS: u64 = 200;
-/// Default payments that a client gets in a day.
+/// The default daily limit of one client, as a number of default payments.
 const CLIENT_PAYMENTS: u64 = 10;
-/// Clients that get all they may in a day.
+/// The default daily limit of the faucet, as a number of clients who use up their own limit.
 const CLIENTS: u64 = 1_000;
 
-/// Refuses a faucet with the account `address` on a node of `shard`, unless it can work there.
+/// Checks that a node of `shard` can serve a faucet that pays from the account `address`.
 pub(super) fn check(
     address: Address,
     genesis: &Genesis,
@@ -42,7 +42,8 @@ pub(super) fn check(
     Ok(())
 }
 
-/// The limits that are set, and defaults that fit them: amount ≤ client's day ≤ day.
+/// Returns the faucet's limits. Those that are not set get defaults that preserve `amount` ≤
+/// `client_daily` ≤ `daily`.
 pub(super) fn allowance(settings: &RunSettings, limits: &Limits) -> Allowance {
     let [amount, client_daily, daily] =
         [settings.faucet_amount, settings.faucet_client_daily, settings.faucet_daily]

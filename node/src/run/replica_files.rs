@@ -1,5 +1,5 @@
-//! Reads genesis, address book and keys and checks them against each other before anything else
-//! starts. Errors name both files that do not fit together.
+//! Reads the genesis, the address book and the keys, and checks them against each other before
+//! anything else starts. If two files do not match, the error names both.
 
 use smt_base::durable;
 use smt_consensus::Network;
@@ -29,16 +29,16 @@ pub enum FilesError {
         #[source]
         source: io::Error,
     },
-    /// It is no genesis file.
+    /// The file cannot be decoded as a genesis.
     #[error("{} is no genesis file, or one that needs a newer release", file.display())]
     Decode {
         /// The file.
         file: PathBuf,
-        /// Why.
+        /// The cause.
         #[source]
         source: DecodeError,
     },
-    /// Its content is invalid.
+    /// The genesis file decodes, but its content is invalid.
     #[error("the genesis file {} is invalid", file.display())]
     Genesis {
         /// The file.
@@ -52,7 +52,7 @@ pub enum FilesError {
     OtherGenesis {
         /// The genesis.
         genesis: PathBuf,
-        /// Its hash.
+        /// The hash of the genesis.
         found: Digest,
         /// The address book.
         book: PathBuf,
@@ -107,12 +107,12 @@ pub enum FilesError {
     OtherNetwork {
         /// The key file.
         keys: PathBuf,
-        /// The hash in it.
+        /// The genesis hash in the key file.
         found: Digest,
         /// The hash of the genesis.
         wanted: Digest,
     },
-    /// The next keys are for another seat, or are those of genesis.
+    /// The next keys are for another seat, or are genesis keys instead of new ones.
     #[error("{} has no new keys for seat {node}: make them with `smt-node seat request`", keys.display())]
     NextKeys {
         /// The key file.
@@ -125,7 +125,7 @@ pub enum FilesError {
     OtherPeer {
         /// The file with the identity.
         keys: PathBuf,
-        /// Its peer id.
+        /// The peer id of that identity.
         found: String,
         /// The address book.
         book: PathBuf,
@@ -134,7 +134,7 @@ pub enum FilesError {
         /// The replica.
         node: NodeId,
     },
-    /// Publicly known keys in a network that is not for development.
+    /// The key file has publicly known development keys, but the network is not for development.
     #[error("{} has development keys, which anybody can derive, but {} is no development network", keys.display(), genesis.display())]
     DevelopmentKeys {
         /// The key file.
@@ -152,7 +152,7 @@ pub enum FilesError {
         shard: String,
         /// The genesis.
         genesis: PathBuf,
-        /// Its number of shards.
+        /// The network's number of shards.
         count: u32,
     },
     /// The system has no randomness.
@@ -167,7 +167,7 @@ pub enum FilesError {
 pub struct ReplicaFiles {
     /// The genesis.
     pub genesis: Genesis,
-    /// Its hash.
+    /// The hash of the genesis.
     pub genesis_hash: Digest,
     /// The network's shards and committees.
     pub network: Network,
@@ -175,20 +175,21 @@ pub struct ReplicaFiles {
     pub book: Option<AddressBook>,
     /// The replica.
     pub node: NodeId,
-    /// Its entry in the address book.
+    /// The replica's entry in the address book.
     pub place: Option<Place>,
-    /// Its secrets.
+    /// The replica's secret keys.
     pub secrets: ReplicaSecrets,
-    /// Whether they were made after the genesis. The address book then has the machine of an
-    /// earlier key.
+    /// Whether the keys were made after genesis, to take over a seat. In that case the address
+    /// book's entry for the seat describes the previous holder, who may have run on another
+    /// machine.
     pub is_successor: bool,
-    /// Its faucet account's key, if the genesis has such a faucet.
+    /// The key of the replica's faucet account, if the genesis lists that account as a faucet.
     pub faucet: Option<SecretKey>,
 }
 
 impl ReplicaFiles {
-    /// Reads the files and checks them against each other. An identity in `state` replaces that of
-    /// the key file. Cost: see [`network_of`].
+    /// Reads a replica's files and checks them against each other. An identity in `state` takes
+    /// precedence over the one in the key file. See [`network_of`] for the cost.
     ///
     /// # Errors
     /// [`FilesError`].
@@ -198,7 +199,7 @@ impl ReplicaFiles {
         key_file: &Path,
         state: &Path,
     ) -> Result<ReplicaFiles, FilesError> {
-        // Small files first: they reveal most mistakes.
+        // Read the small files first, because they reveal most mistakes.
         let keys = KeyFile::read(key_file)?;
         let identity = Identity::read(state)?;
         let (genesis, network, genesis_hash, book) = network_from(genesis_file, book_file)?;
@@ -242,7 +243,8 @@ impl ReplicaFiles {
                 hex::encode(seat.jub.as_bytes()),
             );
         }
-        // Peers would expect another identity at our address.
+        // The identity must match the address book, because peers expect that peer id at our
+        // address.
         let source =
             if identity.is_some() { state.join(identity::FILE) } else { key_file.to_owned() };
         if let Some(identity) = identity {
@@ -277,7 +279,7 @@ impl ReplicaFiles {
         })
     }
 
-    /// Reads keys that wait to replace these.
+    /// Reads the keys that are to take over this replica's seat once the committee approves them.
     ///
     /// # Errors
     /// [`FilesError`].
@@ -295,8 +297,8 @@ impl ReplicaFiles {
         }
     }
 
-    /// The same for a follower, which has no key file. Its identity is the one in `state`, or a new
-    /// one at each start.
+    /// Reads and checks the files of a follower of `shard`, which has no key file. The follower
+    /// uses the identity in `state` if there is one, and otherwise a new one at each start.
     ///
     /// # Errors
     /// [`FilesError`].
@@ -306,7 +308,7 @@ impl ReplicaFiles {
         shard: &str,
         state: &Path,
     ) -> Result<ReplicaFiles, FilesError> {
-        // These keys never sign anything.
+        // A follower's consensus keys are random placeholders that never sign anything.
         let mut secrets =
             ReplicaSecrets::new(&ReplicaSeeds::generate().map_err(FilesError::Random)?);
         if let Some(identity) = Identity::read(state)? {
@@ -346,10 +348,11 @@ fn seat_of(network: &Network, key: &PublicKey) -> Option<NodeId> {
     })
 }
 
-/// The network of a genesis with more shards takes seconds to compute.
+/// The number of shards above which computing the genesis state takes seconds, so the user is told
+/// to wait.
 const QUICK_SHARDS_MAX: usize = 729;
 
-/// Genesis, network, genesis hash and address book.
+/// The public information about a network: genesis, committees, genesis hash and address book.
 type Public = (Genesis, Network, Digest, Option<AddressBook>);
 
 pub(crate) fn network_from(
@@ -380,7 +383,7 @@ pub(crate) fn network_from(
     Ok((genesis, network, genesis_hash, book))
 }
 
-/// Reads a genesis file and checks only its form.
+/// Reads and decodes a genesis file, without validating its content.
 ///
 /// # Errors
 /// [`FilesError::Read`] and [`FilesError::Decode`].

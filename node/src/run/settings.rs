@@ -15,8 +15,8 @@ use std::net::SocketAddr;
 use std::num::NonZeroU64;
 use std::path::{Path, PathBuf};
 
-/// Settings of `smt-node run`. Required are the genesis, the keys and the state directory, and an
-/// address book or a bootnode.
+/// Settings of `smt-node run`. A replica needs the genesis, its keys, a state directory, and either
+/// an address book or a bootnode.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RunSettings {
@@ -28,15 +28,15 @@ pub struct RunSettings {
     pub bootnodes: Vec<String>,
     /// On a closed network: peer ids of the nodes without a seat that this replica serves.
     pub admit: Vec<String>,
-    /// Addresses where peers reach this replica; by default the listen address. The address book
-    /// counts only without `listen`, or if that names all addresses of the machine.
+    /// The addresses at which peers reach this replica; by default the listen address. The address
+    /// book's entry is used only if `listen` is not set, or covers all addresses of the machine.
     pub announce: Vec<String>,
     /// The replica's key file.
     pub keys: Option<PathBuf>,
-    /// A key file of `smt-node seat request`, used in place of `keys` once the committee has taken
-    /// it.
+    /// A key file from `smt-node seat request`, which replaces `keys` once the committee has
+    /// approved it.
     pub next_keys: Option<PathBuf>,
-    /// The shard to follow, instead of a key file.
+    /// The shard to follow without voting. A follower has no key file.
     pub follow: Option<String>,
     /// The state directory.
     pub state: Option<PathBuf>,
@@ -53,10 +53,10 @@ pub struct RunSettings {
     pub archive: Option<PathBuf>,
     /// Published archives, from which the node fetches the epochs that its peers do not have.
     pub archive_urls: Vec<String>,
-    /// Index the payments of each account. Without that, a node takes less CPU time and disk, and
-    /// forwards such queries to a replica.
+    /// Whether to index the payments of each account. Without the index, a node uses less CPU time
+    /// and disk space, and forwards such queries to a replica.
     pub account_histories: bool,
-    /// Pause when fewer MiB of disk space are free.
+    /// Pause when less than this many MiB of disk space is free.
     pub disk_reserve_mib: u32,
     /// The newest wire version to use.
     pub wire_version_max: u16,
@@ -65,8 +65,8 @@ pub struct RunSettings {
     pub circuits: Option<PathBuf>,
     /// The key of a faucet that this node serves.
     pub faucet_key: Option<PathBuf>,
-    /// What the faucet pays a client that names no amount; by default the deposit for 200 units of
-    /// storage.
+    /// The amount that the faucet pays if a client does not ask for a specific one; by default the
+    /// deposit for 200 units of storage.
     #[serde(default, deserialize_with = "amount")]
     pub faucet_amount: Option<NonZeroU64>,
     /// The most that the faucet pays one client in a day; by default 10 times `faucet_amount`.
@@ -136,7 +136,8 @@ impl Settings for RunSettings {
         let broken =
             |key: &str, text: &String, rule: &str| Err(Broken::new(key, format!("{text:?}"), rule));
         if let Some(text) = &self.listen {
-            // With an address book, peers know the port: it must not change.
+            // Port 0 is not allowed with an address book, because peers expect the port that the
+            // book lists.
             let is_right = socket_addr(text)
                 .is_some_and(|addr| self.address_book.is_none() || addr.port() != 0);
             if !is_right {
@@ -184,7 +185,8 @@ impl Settings for RunSettings {
 }
 
 impl RunSettings {
-    /// The archive of a node with the state directory `state`.
+    /// Returns the archive settings of a node with the state directory `state`, or `None` if the
+    /// node keeps no archive.
     pub(crate) fn archive(&self, state: &Path) -> Result<Option<ArchiveSettings>, Broken> {
         let broken = |url: &String, rule| Broken::new("archive_urls", format!("{url:?}"), rule);
         let mirrors =
@@ -238,7 +240,8 @@ impl RunSettings {
     }
 }
 
-/// Reads an amount that has no default. From an environment variable it arrives as text.
+/// Deserializes an optional positive amount. It also accepts text, which is how an environment
+/// variable arrives.
 fn amount<'de, D: Deserializer<'de>>(from: D) -> Result<Option<NonZeroU64>, D::Error> {
     let amount = match serde_json::Value::deserialize(from)? {
         serde_json::Value::Null => return Ok(None),
@@ -256,7 +259,8 @@ pub(crate) fn check_retained(epochs: u64) -> Result<(), Broken> {
     if epochs == 0 || epochs >= RETAINED_MIN {
         return Ok(());
     }
-    // A replica that was offline for so long still needs them to catch up.
+    // The minimum exists because a replica that was briefly offline needs the recent epochs to
+    // catch up.
     Err(Broken::new(
         "retain_epochs",
         epochs,

@@ -18,7 +18,7 @@ use smt_wallet::network::{Network, NetworkError};
 use smt_wallet::remote::Remote;
 use std::path::PathBuf;
 
-/// The wallet and the network.
+/// The flags that choose the wallet and the network.
 #[derive(Clone, Debug, Args)]
 pub struct Choice {
     /// Directory for keys, networks and signed payments [default: $XDG_DATA_HOME/smt/wallet]
@@ -39,7 +39,7 @@ impl Choice {
     /// The network that was named, or else the default; `None` for `local`.
     fn named(&self) -> Result<Option<(NetworkName, Named)>, Failure> {
         let names = match self.dir() {
-            // A user without a home has no default.
+            // Without a home directory there is no wallet, and so no default network.
             Err(_) if self.network.is_none() => return Ok(None),
             dir => Names::read(&dir?)?,
         };
@@ -47,7 +47,7 @@ impl Choice {
         Ok(names.get(&name)?.cloned().map(|named| (name, named)))
     }
 
-    /// The endpoints to call. Nothing is sent yet.
+    /// Returns the endpoints to call, without contacting them yet.
     pub(crate) fn remote(&self, rpc: Option<String>) -> Result<Remote, Failure> {
         if let Some(Err(error)) =
             rpc.as_ref().filter(|url| !url.is_empty()).map(|url| smt_client::Connection::new([url]))
@@ -64,8 +64,9 @@ impl Choice {
         })
     }
 
-    /// The wallet's copy of a genesis: the one with `hash`, or else that of the chosen network.
-    /// `advice`: what else the user can give.
+    /// Loads the wallet's copy of the genesis with `hash` or, without a hash, of the chosen
+    /// network. If there is none, the error ends with `advice`, which tells the user what else to
+    /// give.
     pub(crate) fn pinned(&self, hash: Option<Digest>, advice: &str) -> Result<Network, Failure> {
         let named = if hash.is_some() && self.network.is_none() { None } else { self.named()? };
         let missing =
@@ -92,7 +93,7 @@ impl Choice {
     }
 }
 
-/// The wallet's directory: as given, or in the user's data directory.
+/// Returns the wallet's directory, which is `given` or else in the user's data directory.
 pub(crate) fn wallet_dir(given: Option<PathBuf>) -> Result<PathBuf, Failure> {
     given.or_else(smt_client::journal::folder::default_folder).ok_or_else(|| {
         Failure::text(Exit::Usage, "no_directory", "HOME is not set: use --wallet-dir")

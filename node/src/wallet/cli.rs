@@ -57,21 +57,22 @@ pub enum Action {
     Balance(Balance),
     /// Ask the network's faucet for money, and wait until you can spend it
     Faucet(Faucet),
-    /// Send a payment; to a private address, from your private balance. After a crash or a timeout,
-    /// repeat the same command: it continues the same payment
+    /// Send a payment. A payment to a private address comes from your private balance. After a
+    /// crash or a timeout, repeat the same command to continue the same payment
     Send(Send),
     /// Move public money into your private balance. Everybody sees the payer and the amount
     Shield(private::Shield),
     /// Pay a public address from your private balance. Everybody sees the payee, the amount and the
     /// memo
     Unshield(private::Unshield),
-    /// Your private address, balance and history, and the viewing key for them
+    /// Show your private address, balance and history, or write the viewing key for them
     #[command(subcommand)]
     Private(private::Account),
-    /// Show, choose or create the shielded pool that holds the private balances
+    /// Show or create the shielded pool that holds the private balances
     #[command(subcommand)]
     Pool(private::Pool),
-    /// List an account's open payments: signed here, but their outcome was never shown
+    /// List an account's open payments, which this wallet has signed but whose outcome it has not
+    /// shown yet
     Open(Open),
     /// Send an account's open payments again, and show the outcome of each. Needs no key. Repeating
     /// it is safe
@@ -224,7 +225,7 @@ pub struct Payer {
 #[derive(Debug, Args)]
 #[group(skip)]
 pub struct What {
-    /// The payee. The name of one of your keys stands for its public address
+    /// The payee's address, or the name of one of your keys for its public address
     #[arg(long, value_name = "NAME|ADDRESS")]
     pub to: String,
     /// Amount in base units, or `all` for the whole balance less the fee. The network's fee is paid
@@ -246,7 +247,7 @@ pub enum Sum {
 }
 
 impl Sum {
-    /// `None` for the whole balance.
+    /// Returns the amount, or `None` for the whole balance.
     #[must_use]
     pub fn amount(self) -> Option<Amount> {
         if let Sum::Of(amount) = self { Some(amount) } else { None }
@@ -261,8 +262,8 @@ fn parse_sum(text: &str) -> Result<Sum, String> {
 #[derive(Debug, Args)]
 #[group(skip)]
 pub struct Until {
-    /// Wait until the payment reaches this stage. At an object, each stage after final includes the
-    /// object's answer or refusal [default: final; credited if the payee is an object]
+    /// Wait until the payment reaches this stage. If the payee is an object, every stage after
+    /// final includes its answer or refusal [default: final; credited if the payee is an object]
     #[arg(long, value_enum, value_name = "STAGE")]
     pub wait: Option<Wait>,
     /// Longest time to wait, in seconds [default: 30; for proven 300]
@@ -274,12 +275,12 @@ pub struct Until {
 #[derive(Debug, Args)]
 #[group(skip)]
 pub struct Once {
-    /// Your name for this payment, such as an order's number. All commands with the same key make
-    /// one payment
+    /// Your own name for this payment, such as an order number. Repeating a command with the same
+    /// key never pays twice
     #[arg(long, value_name = "TEXT", conflicts_with = "again")]
     pub idempotency_key: Option<String>,
-    /// How far back to search for a public payment that another device has made with that key. 0
-    /// turns the search off
+    /// How far back to search for a public payment that another device has made with the same
+    /// idempotency key. 0 turns the search off
     #[arg(long, value_name = "SECONDS", default_value_t = smt_client::send::IDEMPOTENCY_PERIOD.as_secs(), requires = "idempotency_key")]
     pub idempotency_period: u64,
     /// Pay again, even if the outcome of an earlier equal payment is unknown
@@ -302,8 +303,8 @@ pub struct Send {
     /// Whether it continues an earlier payment.
     #[command(flatten)]
     pub once: Once,
-    /// Use this seq instead of the next one. It must be unused, and no equal payment may have an
-    /// unknown outcome
+    /// Use this sequence number instead of the next one. It must be unused, and no equal payment
+    /// may have an unknown outcome
     #[arg(long, value_name = "N")]
     pub seq: Option<u64>,
     /// Fail if the node belongs to another network
@@ -320,7 +321,7 @@ pub struct Open {
     /// Name of a key, or an address [default: the wallet's only key]
     #[arg(value_name = "ACCOUNT")]
     pub account: Option<String>,
-    /// It is needed only if the key has open private payments.
+    /// The source of the passphrase, which is needed only if the key has open private payments.
     #[command(flatten)]
     pub passphrase: PassphraseSource,
 }
@@ -345,7 +346,7 @@ pub struct History {
     /// Number of payments, 1 to 100
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=100))]
     pub limit: u32,
-    /// Show the next page: the cursor at the end of the previous one
+    /// Show the next page. Give the cursor that was printed at the end of the previous page
     #[arg(long, value_name = "CURSOR")]
     pub before: Option<String>,
 }
@@ -380,7 +381,7 @@ pub struct Sign {
     /// Number of the network that the payment is for [default: that of the chosen network]
     #[arg(long, value_name = "N")]
     pub network_id: Option<u32>,
-    /// The account's next seq (`wallet balance` shows it)
+    /// The account's next sequence number, which `wallet balance` shows as next seq
     #[arg(long, value_name = "N")]
     pub seq: u64,
     /// Sign again, even if the outcome of an earlier equal payment is unknown
@@ -470,17 +471,17 @@ pub struct VerifyReceipt {
 /// Stages to wait for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Wait {
-    /// A replica has received it
+    /// A replica has received the payment
     Received,
-    /// A quorum has voted for it
+    /// A quorum has voted for the payment
     Certified,
     /// Paid, irrevocably. An object can still refuse the money and return it
     Final,
-    /// It is part of its shard's epoch cut
+    /// The payment is part of its shard's epoch cut
     Snapshotted,
     /// The payee can spend the money
     Credited,
-    /// A proof of the network's state covers it
+    /// A proof of the network's state covers the payment
     Proven,
 }
 
@@ -490,7 +491,8 @@ impl From<Wait> for Progress {
             Wait::Received => Progress::Received,
             Wait::Certified => Progress::Certified,
             Wait::Final => Progress::Final,
-            // A proof takes longer than a node keeps a call open: the wallet polls instead.
+            // A proof takes longer than a node keeps a call open, so wait for the cut and then poll
+            // for the proof.
             Wait::Snapshotted | Wait::Proven => Progress::Snapshotted,
             Wait::Credited => Progress::Credited,
         }

@@ -19,6 +19,7 @@ use super::cli::private::CreatePool;
 use super::cli::{
     Action, Common, Payer, Prefix, ReceiptAction, ReceiptCommand, Send, WalletCommand,
 };
+use super::input::read_input;
 use ciborium::Value as Cbor;
 use smt_api::error::ErrorKind;
 use smt_base::durable;
@@ -36,8 +37,8 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-/// Creates the network's pool. The caller supplies it, because the commands for objects build on
-/// those of the wallet.
+/// A function that creates the network's shielded pool. The caller supplies it to avoid an import
+/// cycle: it belongs to the `object` commands, which depend on this module.
 pub type PoolCreator = fn(&Choice, &Node, &NetworkPool, Option<&CreatePool>) -> Result<(), Failure>;
 
 /// The wallet's directory and its endpoints.
@@ -49,7 +50,8 @@ struct Context {
 }
 
 impl Context {
-    /// The endpoint's network. `wanted`: its genesis hash, if the user gave one.
+    /// Returns the endpoint's network. Fails if the user has given a genesis hash in `wanted` and
+    /// the network has another.
     fn network(&self, wanted: Option<Digest>) -> Result<Network, Failure> {
         let network = contact(&self.dir, &self.remote, wanted)?;
         match wanted.filter(|wanted| *wanted != network.hash()) {
@@ -61,8 +63,9 @@ impl Context {
     }
 }
 
-/// The endpoint's network, which must be the named one, or else have the hash `wanted`. Prints a
-/// notice if it is new to the wallet.
+/// Contacts the endpoint and returns its network. The network must be the one that the user has
+/// named or, without a name, have the genesis hash `wanted`. Prints a notice if the network is new
+/// to the wallet.
 pub(crate) fn contact(
     wallet_dir: &Path,
     remote: &Remote,
@@ -108,7 +111,7 @@ pub fn run(command: WalletCommand, create_pool: PoolCreator) -> Result<Report, F
 }
 
 impl WalletCommand {
-    /// Runs the command and prints its outcome. Blocks: not for an async context.
+    /// Runs the command and prints its outcome. This blocks, so do not call it from async code.
     #[must_use]
     pub fn run(self, create_pool: PoolCreator) -> ExitCode {
         let as_json = self.common.json;
@@ -127,8 +130,8 @@ impl ReceiptCommand {
     }
 }
 
-/// The prefix that was asked for, or that of the chosen network. Keys are of use without any node,
-/// so one that is down is no error.
+/// Returns the address prefix that the flags ask for, or else that of the chosen network. Keys can
+/// be managed offline, so an unreachable node is not an error and yields the development prefix.
 fn hrp(context: &Context, prefix: &Prefix) -> Result<Hrp, Failure> {
     Ok(match (prefix.kind, context.remote.genesis_hash()) {
         (Some(kind), _) => kind.hrp(),
@@ -142,7 +145,8 @@ fn hrp(context: &Context, prefix: &Prefix) -> Result<Hrp, Failure> {
     })
 }
 
-/// The network of a payment, if it is the one that the flags demand.
+/// Returns the network in which to pay, after checking it against `--genesis-hash` and
+/// `--network-id`.
 fn network_of(context: &Context, flags: &Send) -> Result<Network, Failure> {
     let network = context.network(flags.genesis_hash)?;
     if let Some(wanted) = flags.network_id.map(NetworkId).filter(|wanted| *wanted != network.id()) {
@@ -175,7 +179,8 @@ fn signing_seed(
     })
 }
 
-/// The key that is meant when the user names none.
+/// Returns the wallet's only key, which is the default when the user names none. Fails if the
+/// wallet has no key or several.
 pub(crate) fn only_key(wallet_dir: &Path) -> Result<KeyEntry, Failure> {
     let text = match Keystore::open(wallet_dir)?.list()?.as_slice() {
         [key] => return Ok(key.clone()),
@@ -207,8 +212,8 @@ fn account_or_only_key(
     text.map_or_else(|| Ok(only_key(wallet_dir)?.address), |text| account_of(wallet_dir, hrp, text))
 }
 
-/// The account of a key name or an address. An address always means itself, even if a key is named
-/// like it.
+/// Resolves a key's name or an address to an account. A valid address always wins over a key of the
+/// same name.
 pub(crate) fn account_of(wallet_dir: &Path, hrp: Hrp, text: &str) -> Result<Address, Failure> {
     if let Ok(name) = text.parse::<KeyName>()
         && Address::parse(text).is_err()
@@ -227,8 +232,8 @@ pub(crate) fn account_of(wallet_dir: &Path, hrp: Hrp, text: &str) -> Result<Addr
     parse_address(hrp, text)
 }
 
-/// The account that `--to` names. `smt-node object` accepts the name `registry`, so users try it
-/// here to buy storage or gas.
+/// Resolves the value of `--to`. Users try `registry` here to buy storage or gas, because
+/// `smt-node object` accepts that name, so it gets an error with advice.
 fn payee_of(wallet_dir: &Path, hrp: Hrp, text: &str) -> Result<Address, Failure> {
     match account_of(wallet_dir, hrp, text) {
         Err(failure) if text == "registry" && failure.kind == "unknown_key" => Err(bad_address(
@@ -269,15 +274,15 @@ fn check_prefix(found: Hrp, wanted: Hrp, what: &str) -> Result<(), Failure> {
     Ok(())
 }
 
-/// A memo after two spaces: as a call, as quoted text, or as hex if it has control characters.
-/// Empty for an empty memo.
+/// Formats a memo as a method call, as quoted text, or as hex if it is not printable. The result
+/// starts with two spaces, and is empty for an empty memo.
 fn memo_text(memo: &[u8]) -> String {
     if let Some((method, arguments)) = read_call(memo) {
         return call_text(&format!("method {method}"), arguments);
     }
     match std::str::from_utf8(memo) {
         _ if memo.is_empty() => String::new(),
-        // Others write memos: control characters could manipulate the terminal.
+        // Memos come from other people, whose control characters could manipulate the terminal.
         Ok(text) if !text.chars().any(char::is_control) => format!("  {text:?}"),
         _ => format!("  0x{}", hex::encode(memo)),
     }
@@ -289,7 +294,8 @@ fn call_text(method: &str, arguments: &[u8]) -> String {
     one_line(&format!("  calls {method}({})", list.unwrap_or(&arguments)))
 }
 
-/// A value whose type is unknown here, because a receipt does not have the program's description.
+/// Formats a CBOR value without knowing its type, because a receipt does not include the program's
+/// description.
 fn cbor_text(bytes: &[u8]) -> String {
     fn show(value: &Cbor) -> String {
         match value {
@@ -304,16 +310,8 @@ fn cbor_text(bytes: &[u8]) -> String {
         .map_or_else(|_| format!("0x{}", hex::encode(bytes)), |value| show(&value))
 }
 
-fn read_input(path: &Path, max: usize) -> Result<Vec<u8>, Failure> {
-    let read = if path == Path::new("-") {
-        durable::read_from(io::stdin().lock(), max)
-    } else {
-        durable::read(path, max)
-    };
-    read.map_err(|error| Failure::file(path, &error))
-}
-
-/// Writes bytes to a file, or to standard output instead of the report.
+/// Writes `bytes` to `path`, if one is given. For `-`, the bytes go to standard output and replace
+/// the report's text.
 fn write_out(path: Option<&Path>, bytes: &[u8], mut report: Report) -> Result<Report, Failure> {
     match path {
         None => Ok(report),

@@ -1,5 +1,5 @@
-//! `smt-node zk circuit`, `zk import` and `zk export`: between snarkjs files and the directory that
-//! provers read.
+//! `smt-node zk circuit`, `zk import` and `zk export`: convert between snarkjs files and the
+//! directory that provers read.
 
 use super::ceremony::read;
 use super::files::{self, create, is_free, prepare_folder, progress};
@@ -66,7 +66,8 @@ pub(super) fn no_circuit(error: ArtefactError) -> Failure {
     Failure::new(Exit::Failed, "circuits", &error)
 }
 
-/// The directory that has a compiled circuit. `given` is that of `--circuits`.
+/// Finds the directory that holds the compiled circuit `name`. `given` is the directory from
+/// `--circuits`.
 pub(super) fn compiled(given: Option<&Path>, name: &str) -> Result<PathBuf, Failure> {
     if !artefacts::is_known(name) {
         return Err(Failure::text(
@@ -78,7 +79,7 @@ pub(super) fn compiled(given: Option<&Path>, name: &str) -> Result<PathBuf, Fail
     find_circuit(given, name).map_err(|error| Failure::new(Exit::Failed, "circuits", &error))
 }
 
-/// Where a network's description names the verifying key of this circuit.
+/// Returns the field of a network's description that names the verifying key of this circuit.
 pub(super) fn description_field(circuit: &str) -> &'static str {
     if circuit == smt_verify::JOIN.name { "join_verifying_key" } else { "verifying_key" }
 }
@@ -98,7 +99,8 @@ impl WriteCircuit {
 
 impl Import {
     pub(super) fn run(&self) -> Result<Report, Failure> {
-        // A cache is no place for a key that the network depends on.
+        // Require `--circuits` instead of defaulting to the cache. A cache may be cleared, and the
+        // network cannot be proven without this key.
         let Circuit { circuits: Some(circuits), name } = &self.circuit else {
             return Err(Failure::text(
                 Exit::Usage,
@@ -121,9 +123,7 @@ impl Import {
         let file = artefacts::keep(circuits, name, &key, &hash).map_err(no_circuit)?;
         if name.starts_with("transfer-") {
             let file = file.with_extension("key").display().to_string();
-            let human = format!(
-                "wrote the proving key; next: smt-node wallet pool create {file}"
-            );
+            let human = format!("wrote the proving key; next: smt-node wallet pool create {file}");
             return Ok(Report::new(human, json!({ "proving_key": file })));
         }
         let (field, trust) = (description_field(name), Trust::Ceremony);

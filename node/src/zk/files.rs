@@ -7,10 +7,11 @@ use std::io::{self, BufReader, BufWriter, IsTerminal as _, Write as _};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// Interval between progress reports, on a terminal and elsewhere.
+/// The intervals between progress reports, on a terminal and in a log.
 const REPORT: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(10)];
 
-/// Reports the progress of `what` on standard error.
+/// Returns a callback that reports the progress of `what`, a fraction from 0 to 1, on standard
+/// error.
 pub(super) fn progress(what: &'static str) -> impl FnMut(f64) {
     let [terminal, file] = REPORT;
     let every = if io::stderr().is_terminal() { terminal } else { file };
@@ -37,7 +38,7 @@ pub(super) fn open(file: &Path) -> Result<BufReader<File>, Failure> {
     File::open(file).map(BufReader::new).map_err(|error| Failure::file(file, &error))
 }
 
-/// Checks that the file does not exist yet: it may hold hours of work.
+/// Fails if the file exists, because it may hold the result of hours of work.
 pub(super) fn is_free(file: &Path) -> Result<(), Failure> {
     match fs::symlink_metadata(file) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
@@ -56,7 +57,7 @@ pub(super) fn prepare_folder(folder: &Path) -> Result<(), Failure> {
     trial.map(drop).map_err(|error| Failure::file(folder, &error))
 }
 
-/// Writes a new file, which appears when it is complete.
+/// Writes a new file under a temporary name, and renames it when it is complete.
 pub(super) fn create<T>(
     file: &Path,
     write: impl FnOnce(&mut BufWriter<File>) -> Result<T, Failure>,
@@ -74,6 +75,6 @@ pub(super) fn create<T>(
             .map_err(failed)?;
         Ok(result)
     });
-    // Incomplete, and perhaps large.
+    // After an error, delete the incomplete file, which may be large.
     written.inspect_err(|_| drop(fs::remove_file(part)))
 }

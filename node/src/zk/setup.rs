@@ -20,8 +20,8 @@ use std::path::PathBuf;
 pub(super) struct Setup {
     /// Replicas per shard: 3, 4 or 9. It must be the number in the network's description, which is
     /// 4 by default
-    // No default here, because a key for another number would be noticed only by provers, after
-    // genesis.
+    // This flag has no default, because a key for the wrong number of replicas would go unnoticed
+    // until provers use it. By then the genesis has fixed the key.
     #[arg(long, value_name = "N", required_unless_present = "join")]
     replicas: Option<u8>,
     /// Make the key of the circuit Join instead of Step. A network needs both if it has more than
@@ -45,7 +45,8 @@ impl Setup {
         prepare_folder(&self.circuits)?;
         smt_base::process::forbid_core_dumps();
         say(&format!("making a key for {name}; this takes minutes"));
-        // Inside `create`, so that a file that cannot be written is noticed before the work.
+        // Make the key inside `create`, so that an unwritable file is noticed before minutes of
+        // work.
         let (hash, proving) = create(&self.out, |out| {
             let rows = artefacts::r1cs(&compiled, name).map_err(no_circuit)?;
             let key = solo::key(&rows, &mut progress("key")).map_err(refused)?;

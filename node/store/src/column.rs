@@ -2,7 +2,7 @@
 
 pub use smt_consensus::Column;
 
-/// A key of a column as it is on disk.
+/// Returns a key as it is stored in RocksDB: the column's byte, followed by `key`.
 pub(super) fn key_of(column: Column, key: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(key.len().saturating_add(1));
     bytes.push(column as u8);
@@ -23,7 +23,7 @@ pub enum Order {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KeyRange {
     lower: Vec<u8>,
-    /// `None`: up to the end of the column.
+    /// The exclusive upper bound, or `None` for the end of the column.
     upper: Option<Vec<u8>>,
 }
 
@@ -52,7 +52,7 @@ impl KeyRange {
     /// This range without `key` and the keys below it.
     #[must_use]
     pub fn after(self, key: &[u8]) -> Self {
-        // The smallest key above `key` is `key` with a zero byte behind it.
+        // The smallest key above `key` is `key` followed by a zero byte.
         let mut next = key.to_vec();
         next.push(0);
         self.from(&next)
@@ -67,19 +67,20 @@ impl KeyRange {
         self
     }
 
-    /// Both bounds as keys on disk.
+    /// Returns the lower and upper bound as RocksDB keys, which start with the column's byte.
     pub(super) fn bounds(&self, column: Column) -> (Vec<u8>, Vec<u8>) {
         let upper = match &self.upper {
             Some(upper) => key_of(column, upper),
-            // No tag is 255, so there is always a next one.
+            // No column has the byte 255, so adding one always gives a bound above the whole
+            // column.
             None => vec![(column as u8).saturating_add(1)],
         };
         (key_of(column, &self.lower), upper)
     }
 }
 
-/// The smallest key above every key that starts with `prefix`; `None` if there is none (empty, or
-/// 255 throughout).
+/// Returns the smallest key above every key that starts with `prefix`. There is none if `prefix` is
+/// empty or consists only of the byte 255.
 fn successor(prefix: &[u8]) -> Option<Vec<u8>> {
     let mut bytes = prefix.to_vec();
     while let Some(last) = bytes.pop() {

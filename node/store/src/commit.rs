@@ -1,4 +1,7 @@
-//! Commits: one writer at a time, poisoned by the first failure.
+//! Commits write sets to RocksDB, one at a time. After the first failure, all further commits fail.
+//!
+//! Each commit starts with a *mark*, which records up to which sequence number the write-ahead log
+//! was synced. After a crash, the marks tell an interrupted write from lost data.
 
 use smt_base::latency::Latencies;
 use std::path::Path;
@@ -12,28 +15,31 @@ use smt_consensus::Write;
 use crate::wal::{BATCH_HEAD, MARK_PREFIX, Mark};
 use crate::{Column, StoreError};
 
-/// Largest write set, in bytes of keys and values. RocksDB accepts up to 4 GiB. The largest cut is
-/// smaller: the core holds at most 262,144 payments of some 700 bytes outside of cuts.
+/// The maximum size of a write set, in bytes of keys and values. RocksDB accepts up to 4 GiB. Even
+/// the largest cut fits, because the core holds at most 262,144 payments of about 700 bytes that
+/// are not in a cut yet.
 pub const MAX_WRITE_SET_BYTES: usize = 1024 * 1024 * 1024;
 
-/// Bytes after which [`Store::commit_in_parts`](crate::Store::commit_in_parts) begins another set.
-/// Other commits wait for one set.
+/// The size in bytes at which [`Store::commit_in_parts`](crate::Store::commit_in_parts) starts a
+/// new write set. Concurrent commits wait for one such set at a time.
 pub(super) const PART_BYTES: usize = 2 << 20;
 
-/// When a commit returns.
+/// How durable a commit must be before it returns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Durability {
-    /// When it is on the disk, with all earlier commits.
+    /// The commit returns once it is on disk, together with all earlier commits.
     Synced,
-    /// When it is in the log file: it survives a crash of the process, not of the machine.
+    /// The commit returns once it is written to the log file, without a sync. It survives a crash
+    /// of the process, but not of the machine.
     Buffered,
 }
 
 /// Writes and deletions that become visible and durable together, applied in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WriteSet {
-    /// As in a write batch of RocksDB (`db/write_batch.cc`): 1, key, value for a put; 0, key for a
-    /// deletion. Keys and values have their length before them, seven bits a byte.
+    /// The writes, encoded as in a RocksDB write batch (`db/write_batch.cc`). A put is the byte 1,
+    /// the key and the value. A deletion is the byte 0 and the key. Keys and values are prefixed
+    /// with their length as a varint.
     records: Vec<u8>,
     count: usize,
     bytes: usize,
@@ -54,12 +60,13 @@ impl WriteSet {
         Self::default()
     }
 
-    /// These puts and deletions. Their memory is taken at once: a growing set of a megabyte would
-    /// be copied again and again.
+    /// Builds a set from puts and deletions. The memory is allocated up front, because a buffer
+    /// that grows to a megabyte would be copied again and again.
     pub(super) fn of<'a>(
         writes: impl Iterator<Item = (Column, &'a [u8], Option<&'a [u8]>)> + Clone,
     ) -> WriteSet {
-        // Kind, column and two lengths take 8 bytes, or a few more for values of megabytes.
+        // The record's kind, the column and the two lengths take at most 8 bytes, or a few more for
+        // values of megabytes.
         let bytes = |(_, key, value): (_, &[u8], Option<&[u8]>)| {
             key.len().saturating_add(value.map_or(0, <[u8]>::len)).saturating_add(8)
         };
@@ -125,10 +132,12 @@ impl WriteSet {
         self.records.push(length.to_le_bytes()[0]);
     }
 
-    /// The set as a write batch. Its mark comes first, where the check of the log expects it.
+    /// Converts the set to a RocksDB write batch. The mark comes first, where the check of the
+    /// write-ahead log expects it.
     fn batch(mut self, mark: &Mark) -> WriteBatch {
-        // Each record has a byte of key, so `MAX_WRITE_SET_BYTES` bounds the count too. RocksDB
-        // fills in the sequence number.
+        // The count fits into 32 bits, because each record has at least one byte of key and
+        // `MAX_WRITE_SET_BYTES` bounds the bytes. The eight zero bytes are the sequence number,
+        // which RocksDB fills in.
         let count = u32::try_from(self.count).unwrap_or(u32::MAX).to_le_bytes();
         self.records.splice(..0, [&[0; 8][..], &count, &MARK_PREFIX, &mark.encode()].concat());
         WriteBatch::from_data(&self.records)
@@ -151,7 +160,7 @@ pub struct StoreCounters {
 /// The write side of a store.
 #[derive(Debug)]
 pub(super) struct Writer {
-    state: Mutex<State>,
+    state: Mutex<WriterState>,
     failed: AtomicBool,
     synced_commits: AtomicU64,
     buffered_commits: AtomicU64,
@@ -160,16 +169,17 @@ pub(super) struct Writer {
 }
 
 #[derive(Debug)]
-struct State {
+struct WriterState {
     mark: Mark,
     failure: Option<String>,
 }
 
 impl Writer {
-    /// `floor`: sequence number up to which everything was durable when the store was opened.
+    /// Creates the writer of a store. `floor` is the sequence number up to which everything was
+    /// durable when the store was opened.
     pub(super) fn new(store_mark: [u8; 16], floor: u64) -> Self {
         Self {
-            state: Mutex::new(State {
+            state: Mutex::new(WriterState {
                 mark: Mark { store: store_mark, floor, synced: floor },
                 failure: None,
             }),
@@ -191,10 +201,12 @@ impl Writer {
         if set.bytes > MAX_WRITE_SET_BYTES {
             return Err(StoreError::TooLarge { got: set.bytes, max: MAX_WRITE_SET_BYTES });
         }
-        // One commit at a time, although RocksDB can group concurrent ones: the mark needs the
-        // order of the log, and no commit may succeed after a failed one. The caller combines
-        // writes that should share a sync. The state is valid even after a panic, because it
-        // changes only after RocksDB has answered.
+        // Commit one set at a time, although RocksDB could group concurrent commits. The marks must
+        // be in the order of the log, and no commit may succeed after a failed one. Callers combine
+        // writes that should share a sync.
+        //
+        // A poisoned lock can be ignored, because the state changes only after RocksDB has
+        // returned.
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(cause) = &state.failure {
             return Err(StoreError::Failed { dir: dir.to_path_buf(), cause: cause.clone() });

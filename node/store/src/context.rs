@@ -10,39 +10,44 @@ use rocksdb::{
 
 const MIB: usize = 1024 * 1024;
 
-/// Largest write buffer of one store, in bytes: a quarter of the budget, and not above this.
+/// The maximum size of one store's write buffer, in bytes. Below this limit, a buffer gets a
+/// quarter of the process's budget for write buffers.
 const WRITE_BUFFER_BYTES_MAX: usize = 32 * MIB;
 
 /// Bytes per data block. Tables with small blocks have large indexes, which displace data in the
 /// cache.
 const BLOCK_BYTES: usize = 16 * 1024;
 
-/// Minimum length of values, mostly batches, that are written to separate files. Compaction then
-/// only moves a pointer. Replaced and deleted values stay on disk until their whole file is unused,
-/// or a [`Reclaimer`](crate::Reclaimer) has the others moved.
+/// The minimum length, in bytes, of values that are written to separate blob files. These are
+/// mostly batches, and compaction then only moves a pointer to them. Replaced and deleted values
+/// stay on disk until their whole file is unused, or until a [`Reclaimer`](crate::Reclaimer) has
+/// RocksDB move the file's live values elsewhere.
 const BLOB_BYTES_MIN: u64 = 4 * 1024;
 
-/// Log size, in write buffers, that causes a flush of the oldest data, so that a restart replays a
-/// bounded log.
+/// The size of the write-ahead log, as a multiple of the write buffer's size, at which the oldest
+/// data is flushed. This bounds the log that a restart has to replay.
 const LOG_BUFFERS: u64 = 4;
 
-/// Number of flushed tables to merge into level 1 at once. Most keys are random, so each merge
-/// rewrites that level: fewer, larger merges cost less. In return, a lookup of a missing key checks
-/// this many filters.
+/// The number of flushed tables that are merged into level 1 at once. Most keys are random, so each
+/// merge rewrites all of level 1, and fewer, larger merges cost less. The price is that a lookup of
+/// a missing key checks this many Bloom filters.
 const FLUSHED_TABLES: i32 = 10;
 
 /// Read-ahead per merged table. RocksDB's default of 2 MiB for a dozen tables would fragment the
 /// process's memory.
 const READ_AHEAD_BYTES: usize = 256 * 1024;
 
-/// Size of level 1 in write buffers; each further level is ten times as large.
+/// The size of level 1, as a multiple of the write buffer's size. Each further level is ten times
+/// as large.
 const LEVEL_BUFFERS: u64 = 8;
 
 static BACKGROUND: Once = Once::new();
 
 /// Starts RocksDB's threads for flushes and compactions with a lower priority, so that payments go
-/// first. RocksDB's own setting is the lowest priority: on a busy machine, writes would stall. If
-/// this fails, RocksDB starts the threads itself.
+/// first. They inherit it from the temporary thread that starts them.
+///
+/// RocksDB's own setting for this selects the lowest priority, with which writes would stall on a
+/// busy machine. If this function fails, RocksDB starts the threads itself.
 fn start_background_threads() {
     let start = || {
         smt_base::process::lower_priority();
@@ -64,8 +69,9 @@ pub struct StoreContext {
 }
 
 impl StoreContext {
-    /// `cache_bytes`: read cache and write buffers together. `write_buffer_bytes`: the part that
-    /// unflushed writes of all stores may use. Above it, the writing store flushes first.
+    /// Creates the shared resources. `cache_bytes` limits the read cache and the write buffers
+    /// together. `write_buffer_bytes` is the part of it that the unflushed writes of all stores may
+    /// use. Above that, a store flushes before it writes more.
     #[must_use]
     pub fn new(cache_bytes: usize, write_buffer_bytes: usize) -> Self {
         BACKGROUND.call_once(start_background_threads);
@@ -104,8 +110,8 @@ impl StoreContext {
         options.create_if_missing(create);
         options.set_error_if_exists(create);
 
-        // Safety: see the module's head for the recovery mode. The manifest lists closed logs, so a
-        // missing or short one is noticed.
+        // These options detect data loss. The crate's documentation explains the recovery mode. The
+        // manifest lists the closed log files, so a missing or truncated one is noticed.
         options.set_paranoid_checks(true);
         options.set_wal_recovery_mode(DBRecoveryMode::PointInTime);
         options.set_track_and_verify_wals_in_manifest(true);
@@ -125,8 +131,8 @@ impl StoreContext {
         options.set_max_open_files(32);
         options.set_table_cache_num_shard_bits(1);
         options.set_max_background_jobs(2);
-        // A table goes to the disk while it is written. One large sync at its end would hold up
-        // those of the log.
+        // Write tables to disk incrementally. One large sync at the end of a table would delay the
+        // syncs of the write-ahead log.
         options.set_bytes_per_sync(MIB as u64);
         options.set_skip_stats_update_on_db_open(true);
         // New data is mostly hashes, keys and signatures, and is soon rewritten: compress only
@@ -138,7 +144,8 @@ impl StoreContext {
 
         options.set_enable_blob_files(true);
         options.set_min_blob_size(BLOB_BYTES_MIN);
-        // Nine tenths of the filters would serve the last level, for few lookups of missing keys.
+        // Build no Bloom filters for the last level. They would take nine tenths of all filter
+        // space, and lookups of missing keys are rare.
         options.set_optimize_filters_for_hits(true);
 
         // Without a limit the manifest grows to 1 GiB.
@@ -152,10 +159,10 @@ impl StoreContext {
     }
 }
 
-/// Options that RocksDB's C interface takes only as text.
+/// Options that RocksDB's C interface accepts only as text.
 ///
-/// The write buffer looks for the place of a key from that of the last key of its column, not from
-/// the top. Sorted rows then cost less.
+/// This one makes the write buffer start its search for a new key's position at the previous key of
+/// the same column, instead of at the top. That makes inserting sorted rows cheaper.
 const TEXT_OPTIONS: &str = "memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.1";
 
 /// Options that RocksDB's C interface can only set in an open database.

@@ -1,6 +1,8 @@
-//! Copies a store to `store.copy/` and exchanges the two, so that a change of the whole store can
-//! be tried first. Also creates filled stores in `store.part/`, so that a store is complete or does
-//! not exist.
+//! Copies a store to `store.copy/` and swaps the two atomically, so that a change to the whole
+//! store can be tried on the copy first.
+//!
+//! This module also creates pre-filled stores. It builds them in `store.part/`, so that such a
+//! store is either complete or does not exist.
 
 use crate::{Store, StoreContext, StoreError, files};
 use rocksdb::DB;
@@ -51,7 +53,7 @@ impl Store {
         let (part, target) = (dir.join("store.part"), files::store_dir(dir));
         remove(&part)?;
         fill(Arc::new(Store::open(&part, context, identity)?))?;
-        // The lock is free: `fill` has ended.
+        // Check that `fill` has closed the new store, by taking and releasing its lock.
         drop(files::LockFile::acquire(&part)?);
         renameat_with(CWD, files::store_dir(&part), CWD, &target, RenameFlags::NOREPLACE)
             .map_err(|errno| StoreError::io("create", &target, errno.into()))?;
@@ -59,8 +61,9 @@ impl Store {
         Ok(remove(&part)?)
     }
 
-    /// A copy of this store. It shares the table files, so copying is immediate. `identity` as in
-    /// [`Store::open`]. The next [`Store::open`] of this store deletes the copy.
+    /// Creates and opens a copy of this store. The copy shares the table files, so copying is
+    /// immediate. `identity` is as in [`Store::open`]. The next [`Store::open`] of this store
+    /// deletes the copy.
     ///
     /// # Errors
     /// As [`Store::open`], and [`StoreError::Io`] on a file system that cannot exchange
@@ -77,8 +80,8 @@ impl Store {
         files::create(&dir, identity, |db_dir| {
             Checkpoint::new(&self.db)
                 .and_then(|checkpoint| checkpoint.create_checkpoint(db_dir))
-                // A checkpoint may have no log, and a store without one counts as damaged. Opening
-                // it makes one.
+                // A RocksDB checkpoint may have no write-ahead log file, and our check treats a
+                // store without one as damaged. Opening the database once creates that file.
                 .and_then(|()| DB::open(&context.options(false), db_dir).map(drop))
                 .map_err(|source| StoreError::database(&dir, "copy the database", source))
         })?;
@@ -108,7 +111,7 @@ impl Store {
         exchange(&files::store_dir(&copy), &files::store_dir(&dir))?;
         files::sync_dir(&dir)?;
         if let Err(error) = clear(&dir) {
-            // The next start tries again.
+            // This is not fatal, because the next start deletes the old store.
             tracing::warn!(
                 error = &error as &dyn std::error::Error,
                 "cannot delete the old store, which still uses disk space"

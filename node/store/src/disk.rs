@@ -1,4 +1,5 @@
-//! The core's reader: the store and, above it, the writes that are not committed yet.
+//! The core's view of the store: the committed data, overlaid with the writes that are not
+//! committed yet.
 
 use crate::{Durability, KeyRange, Order, Store, StoreError, WriteSet};
 use smt_consensus::{Column, Reader, Write};
@@ -8,8 +9,10 @@ use std::sync::Arc;
 
 type Rows = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 
-/// A [`Reader`] that sees uncommitted writes. A failed read returns nothing and is remembered. The
-/// group must then be discarded, because "no record" may be wrong.
+/// A [`Reader`] that also sees uncommitted writes.
+///
+/// A failed read returns nothing, and its error is remembered. The caller must then discard all
+/// uncommitted writes, because they may be based on a wrong "no such record".
 #[derive(Debug)]
 pub struct Disk {
     store: Arc<Store>,
@@ -38,7 +41,7 @@ impl Disk {
         }
     }
 
-    /// The first failed read, if any.
+    /// Takes the error of the first read that has failed since the last call, if any.
     pub fn failure(&self) -> Option<StoreError> {
         self.failed.borrow_mut().take()
     }
@@ -51,7 +54,8 @@ impl Disk {
         if self.pending.is_empty() && matches!(durability, Durability::Buffered) {
             return Ok(());
         }
-        // After a failed commit the store accepts no other, so the pending writes can go.
+        // The pending writes need not be kept for a retry, because after a failed commit the store
+        // accepts no other.
         let pending = std::mem::take(&mut self.pending);
         let writes = pending.iter().flat_map(|(column, rows)| {
             rows.iter().map(|(key, value)| (*column, key.as_slice(), value.as_deref()))
@@ -91,7 +95,7 @@ impl Reader for Disk {
             .take_while(|(key, _)| key.starts_with(prefix))
             .collect();
         let range = KeyRange::prefix(prefix).from(lower);
-        // Each pending deletion may hide a stored row.
+        // Read extra rows, because each pending deletion may hide a stored row.
         let wanted = limit.saturating_add(fresh.len());
         let stored =
             self.store.scan(column, &range, Order::Ascending, wanted).unwrap_or_else(|error| {

@@ -17,7 +17,7 @@ pub enum StoreError {
         /// The process id, if the lock file has it.
         pid: Option<u32>,
     },
-    /// It has a version that this release cannot read.
+    /// The store has a format version that this release cannot read.
     #[error(transparent)]
     Version(#[from] smt_base::version::Unsupported),
     /// The store belongs to another replica or network.
@@ -64,7 +64,7 @@ pub enum StoreError {
         /// The cause.
         source: io::Error,
     },
-    /// RocksDB has failed in another operation than a commit.
+    /// A RocksDB operation other than a commit has failed.
     #[error("store {}: cannot {operation}", dir.display())]
     Database {
         /// The store's directory.
@@ -79,7 +79,7 @@ pub enum StoreError {
     Write {
         /// The store's directory.
         dir: PathBuf,
-        /// Write, or write and sync.
+        /// The operation that failed: "write" or "write and sync".
         operation: &'static str,
         /// The cause.
         source: rocksdb::Error,
@@ -103,7 +103,7 @@ pub enum StoreError {
 }
 
 impl StoreError {
-    /// An error of RocksDB; damage if RocksDB reports damage.
+    /// Wraps an error of RocksDB. If RocksDB reports corruption, the result is `Corrupt`.
     pub(super) fn database(
         dir: &Path,
         operation: impl Into<String>,
@@ -118,8 +118,8 @@ impl StoreError {
         }
     }
 
-    /// An error while opening or reading an existing store. Missing files and unreadable options
-    /// are damage too.
+    /// Wraps an error that occurred while opening or reading an existing store. Missing files and
+    /// unreadable options count as corruption too.
     pub(super) fn reading(
         dir: &Path,
         operation: impl Into<String>,

@@ -1,4 +1,8 @@
-//! The files beside the database: lock and version. Creates stores.
+//! Manages the files around the database, which are the lock file and `VERSION`, and creates new
+//! stores.
+//!
+//! `VERSION` contains the format number, the *identity* of the store's owner, and the secret *mark*
+//! that tags this store's commits in the write-ahead log.
 
 use std::fmt::Write as _;
 use std::fs::{self, File, OpenOptions, TryLockError};
@@ -26,8 +30,9 @@ pub struct LockFile(File);
 
 impl Drop for LockFile {
     fn drop(&mut self) {
-        // Closing the file is not enough: a child process that is just starting has a copy of the
-        // descriptor and thereby the lock. Errors have no consequence here.
+        // Unlock explicitly. Closing the file is not enough, because a child process that is just
+        // starting has a copy of the descriptor, and with it the lock. An error has no consequence
+        // here.
         self.0.unlock().ok();
     }
 }
@@ -36,16 +41,16 @@ impl LockFile {
     /// Creates `dir` if needed and locks it. The lock (flock) belongs to the open file, so a second
     /// handle in this process is refused too.
     ///
-    /// Only the owner can access directory and file: whoever can read a file can lock it and so
-    /// prevent a node from starting.
+    /// Only the owner can access the directory and the lock file, because any user who can read the
+    /// file could lock it and so prevent the node from starting.
     pub fn acquire(dir: &Path) -> Result<Self, StoreError> {
         durable::make_own_dir(dir)
             .map_err(|source| StoreError::io("use the directory", dir, source))?;
         Self::for_reading(dir)
     }
 
-    /// Locks an existing directory. Root may do so in that of another user, because it will write
-    /// nothing else.
+    /// Locks an existing directory without checking its owner. So root may lock another user's
+    /// directory, which is safe if it writes nothing else there.
     pub(super) fn for_reading(dir: &Path) -> Result<Self, StoreError> {
         let path = dir.join(LOCK_FILE);
         let mut file = OpenOptions::new()
@@ -58,7 +63,8 @@ impl LockFile {
             .map_err(|source| StoreError::io("open", &path, source))?;
         durable::give_to_owner(&path)
             .map_err(|source| StoreError::io("change the owner of", &path, source))?;
-        // A copied directory may be accessible to others. RocksDB has its own lock in the store.
+        // Restrict the permissions, because a copied directory may be accessible to other users.
+        // That includes the store's folder, where RocksDB has a lock file of its own.
         close_to_others(&path, 0o600);
         close_to_others(&store_dir(dir), 0o700);
         match file.try_lock() {
@@ -92,11 +98,13 @@ fn close_to_others(path: &Path, mode: u32) {
     }
 }
 
-/// The rest of `VERSION`; number and identity are checked when reading.
+/// The part of the `VERSION` file that is still needed after its format number and identity have
+/// been checked.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Header {
-    /// Secret mark of this store's commits in its log. It is random, so that no client can forge it
-    /// within a payment.
+    /// The secret that tags this store's commits in the write-ahead log. After damage, the log is
+    /// searched for this tag. It is random, so that a client cannot plant a fake commit inside a
+    /// payment's bytes.
     pub(super) mark: [u8; 16],
 }
 
@@ -155,7 +163,7 @@ pub(super) fn read_version(dir: &Path) -> Result<Option<(String, Header)>, Store
     if lines.next() != Some(TITLE) {
         return Err(corrupt("not a store's version file"));
     }
-    // A number that is cut short would look like an older one.
+    // Require a complete line, because a truncated number would look like an older version.
     let found: u32 = lines
         .next()
         .filter(|_| text.matches('\n').nth(1).is_some())
@@ -233,8 +241,8 @@ pub(super) fn create(
     Ok(Header { mark })
 }
 
-/// Checks for damage that RocksDB would hide by creating an empty database, or report without the
-/// file's name.
+/// Checks that RocksDB's file `CURRENT` exists. If it were missing, RocksDB would either create an
+/// empty database, or report an error without the file's name.
 pub(super) fn require_database(dir: &Path) -> Result<(), StoreError> {
     let current = db_dir(dir).join("CURRENT");
     match fs::metadata(&current) {

@@ -1,25 +1,29 @@
-//! The framing of RocksDB's write-ahead log and manifest (`db/log_format.h`).
+//! Splits RocksDB's write-ahead log and manifest files into records (see its `db/log_format.h`).
 //!
-//! A file has blocks of 32 KiB. A fragment is {masked CRC-32C: 4, length: 2, type: 1, payload},
-//! little endian, and never crosses a block. Types: 1 whole record, 2 first, 3 middle, 4 last
-//! fragment. Less than seven bytes at the end of a block are padding.
+//! A file consists of blocks of 32 KiB. Each record is stored as one or more *fragments*, and a
+//! fragment never crosses a block boundary. If fewer than seven bytes remain at the end of a block,
+//! they are padding.
+//!
+//! A fragment has a masked CRC-32C (4 bytes), a length (2 bytes), a type (1 byte) and the payload.
+//! Numbers are little endian. Type 1 is a whole record, and types 2, 3 and 4 are a record's first,
+//! middle and last fragment.
 
 pub(super) const BLOCK: usize = 32 * 1024;
 pub(super) const FRAGMENT_HEADER: usize = 7;
 
-/// The content of a file, in order.
+/// One item found while reading a file: an intact record, or damage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Frame<'a> {
     /// An intact record.
     Record {
-        /// Its position in the file.
+        /// The record's offset in the file, in bytes.
         offset: usize,
-        /// Its first bytes, as many as were asked for.
+        /// The record's first bytes, as many as the caller asked for.
         head: &'a [u8],
     },
     /// Damaged or incomplete data.
     Damage {
-        /// Its position in the file.
+        /// The offset of the damage in the file, in bytes.
         offset: usize,
         /// The rest of the block if its framing cannot be trusted, else empty.
         rest: &'a [u8],
@@ -34,12 +38,13 @@ struct Open {
     head: Vec<u8>,
 }
 
-/// Calls `visitor` for each record with its first `head_bytes`, and for damage in between.
-/// Continues after damage.
+/// Calls `visitor` for each intact record, with its first `head_bytes` bytes, and for each damaged
+/// stretch. Reading continues after damage.
 pub(super) fn walk(bytes: &[u8], head_bytes: usize, mut visitor: impl FnMut(Frame<'_>)) {
     // A record may span blocks, so it is kept across them.
     let mut open: Option<Open> = None;
-    // After damage, fragments without a beginning belong to a record already reported.
+    // Set after damage. Fragments without a beginning then belong to a record that has already been
+    // reported as damaged.
     let mut resync = false;
     let mut block_start: usize = 0;
     for block in bytes.chunks(BLOCK) {
@@ -47,7 +52,8 @@ pub(super) fn walk(bytes: &[u8], head_bytes: usize, mut visitor: impl FnMut(Fram
         while let Some(left) = block.get(at..).filter(|left| left.len() >= FRAGMENT_HEADER) {
             let offset = block_start.saturating_add(at);
             let Some((kind, payload)) = fragment(left) else {
-                // The length cannot be trusted, so search the rest of the block byte by byte.
+                // The fragment's length cannot be trusted, so the next fragment cannot be located.
+                // Pass the rest of the block to the visitor, which may search it byte by byte.
                 let torn = open.take().map_or(offset, |open| open.offset);
                 visitor(Frame::Damage { offset: torn, rest: left });
                 resync = true;
@@ -71,7 +77,7 @@ pub(super) fn walk(bytes: &[u8], head_bytes: usize, mut visitor: impl FnMut(Fram
                     continue;
                 }
                 3 | 4 => {}
-                // RocksDB's own entries between records.
+                // Other types are RocksDB's own entries between records.
                 _ => continue,
             }
             if let Some(open) = &mut open {
@@ -85,7 +91,7 @@ pub(super) fn walk(bytes: &[u8], head_bytes: usize, mut visitor: impl FnMut(Fram
             }
         }
         if at < block.len() && block.len() < BLOCK && open.is_none() {
-            // Too short for a fragment's header at the end of the file.
+            // The file ends with bytes that are too few for a fragment's header.
             visitor(Frame::Damage { offset: block_start.saturating_add(at), rest: &[] });
         }
         block_start = block_start.saturating_add(BLOCK);

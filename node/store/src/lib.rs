@@ -1,10 +1,13 @@
 //! A replica's store: all its persistent records in one RocksDB, behind a small interface.
 //!
-//! **Layout.** A directory has `lock` and `store/` with `VERSION` (format number, identity, mark of
-//! the log) and `db/` (RocksDB with one column family). A [`Column`] is the first byte of a key,
-//! not a column family: dozens of stores share a process, and each column family would need its own
-//! write buffers and files. All stores of a process share the block cache, the write-buffer budget
-//! and the background threads of one [`StoreContext`].
+//! **Layout.** A store's directory contains the file `lock` and the folder `store/`. That folder
+//! has the database in `db/`, and a file `VERSION` with the format number, the owner's identity and
+//! a secret that tags the store's commits.
+//!
+//! RocksDB has only one column family here, and a [`Column`] is simply the first byte of a key.
+//! Dozens of stores may share a process, and each column family would need its own write buffers
+//! and files. All stores of a process share the block cache, the write-buffer budget and the
+//! background threads of one [`StoreContext`].
 //!
 //! **Guarantees.**
 //! 1. A [`WriteSet`] is atomic. After a crash it exists completely or not at all, and no later set
@@ -22,17 +25,22 @@
 //!    format, is refused and not changed.
 //!
 //! **Recovery of the write-ahead log.** A crash may damage unsynced bytes, page by page in any
-//! order. None of RocksDB's recovery modes fits: *point in time* drops everything after the first
-//! damaged byte, even synced data. *Tolerate corrupted tail* refuses some damaged tails, but
-//! silently skips synced records after a wrong length or a zeroed page. *Absolute* refuses every
-//! damaged tail. So [`wal`] reads the log first, and then RocksDB replays it in point-in-time mode.
-//! Each commit has a mark with the sequence number up to which everything was synced at that time.
-//! If an intact mark after the first damage covers data at or after the damage, synced data is
-//! lost, and the store refuses to open.
+//! order. The store must tolerate that, but must refuse to open if synced data is damaged. None of
+//! RocksDB's recovery modes does both:
 //!
-//! One case cannot be detected: damage to the last synced group with nothing intact after it looks
-//! like an interrupted write, and so does a log that has been cut short. The protocol covers it: a
-//! starting replica asks its peers for the newest records that it has signed.
+//! - *Point in time* drops everything after the first damaged byte, even synced data.
+//! - *Tolerate corrupted tail* refuses some damaged tails, but silently skips synced records after
+//!   a wrong length or a zeroed page.
+//! - *Absolute* refuses every damaged tail.
+//!
+//! So [`wal`] checks the log first, and then RocksDB replays it in point-in-time mode. Each commit
+//! begins with a *mark*, which has the sequence number up to which everything was synced at that
+//! time. If an intact mark after the first damage shows that the damaged part had been synced, data
+//! is lost, and the store refuses to open.
+//!
+//! The check cannot detect damage to the last synced writes if nothing intact follows them, nor a
+//! log that has been cut short. Both look like an interrupted write. The protocol covers these
+//! cases: a starting replica asks its peers for the newest records that it has signed.
 //!
 //! **Creation** happens in `store.new/`, which is synced and renamed, so a crash leaves no store or
 //! a complete one. An existing store is never created again: a missing file in it is damage, not an
@@ -89,19 +97,20 @@ pub struct Store {
     writer: Writer,
     db: DB,
     dir: PathBuf,
-    /// Last field, dropped last: the database must be closed before the directory is released.
+    /// The directory's lock. It is the last field and so is dropped last, because the database must
+    /// be closed before the directory is released.
     _lock: LockFile,
 }
 
 /// A store opened by [`Store::examine`].
 #[derive(Debug)]
 pub struct Examined {
-    /// To be read.
+    /// The store, opened read-only.
     pub store: Store,
-    /// The identity of its owner, hexadecimal.
+    /// The identity of the store's owner, in hexadecimal.
     pub identity: String,
-    /// The damaged end of its log, if any. With intact records after it, the store may show writes
-    /// that the next start removes.
+    /// The damaged end of the store's write-ahead log, if any. If intact records follow the damage,
+    /// reads may return writes that the next start removes.
     pub tear: Option<Tear>,
 }
 
@@ -180,7 +189,7 @@ impl Store {
         let lock = LockFile::for_reading(dir)?;
         let db_dir = files::db_dir(dir);
         files::require_database(dir)?;
-        let tear = wal::judge(dir, &db_dir, &header.mark)?;
+        let tear = wal::inspect(dir, &db_dir, &header.mark)?;
         let db = DB::open_for_read_only(&context.options(false), &db_dir, false)
             .map_err(|source| StoreError::reading(dir, "open the database", source))?;
         let floor = db.latest_sequence_number();
@@ -271,7 +280,8 @@ impl Store {
                 Order::Descending => entries.prev(),
             }
         }
-        // An iterator ends at the end and at a damaged block; the status distinguishes them.
+        // An iterator stops both at the end of the range and at a damaged block. Its status tells
+        // which.
         entries.status().map_err(|source| self.read_error("scan", column, source))
     }
 
@@ -286,18 +296,20 @@ impl Store {
         self.writer.commit(&self.db, &self.dir, set, durability)
     }
 
-    /// Commits any number of writes with a few megabytes of memory, in order and not atomically.
-    /// The next synced commit makes them durable. It asks `goes_on` before each set, and returns
-    /// whether it has written everything.
+    /// Commits any number of writes in order, as a series of write sets of a few megabytes each.
+    /// The whole is not atomic, and becomes durable with the next synced commit.
+    ///
+    /// Calls `should_continue` before each set, and stops early if that returns `false`. Returns
+    /// whether all writes were committed.
     ///
     /// # Errors
     /// As [`Store::commit`].
     pub fn commit_in_parts(
         &self,
         writes: &mut dyn Iterator<Item = Write>,
-        goes_on: &dyn Fn() -> bool,
+        should_continue: &dyn Fn() -> bool,
     ) -> Result<bool, StoreError> {
-        while goes_on() {
+        while should_continue() {
             let mut set = WriteSet::new();
             while set.bytes() < commit::PART_BYTES
                 && let Some(Write { column, key, value }) = writes.next()

@@ -1,32 +1,35 @@
-//! Gives the space of deleted rows back to the file system.
+//! Returns the space of deleted rows to the file system.
 //!
-//! RocksDB does so in the course of its compactions, with two exceptions. A file of long values
-//! stays as long as one of them is needed, so a single lasting value in each file would keep all
-//! deleted ones for ever. And compactions wait for hundreds of megabytes of new writes, which is
-//! much for a small store, and never happens in an idle one.
+//! RocksDB does so during its compactions, with two exceptions. First, long values are stored in
+//! *blob files*, and a blob file stays as long as any of its values is live. So a single long-lived
+//! value in each file would keep all deleted ones forever. Second, compactions start only after
+//! hundreds of megabytes of new writes, which is a lot for a small store, and never happens in an
+//! idle one.
 
 use crate::{Store, StoreError};
 
-/// Deleted bytes below which a compaction is not worth its while.
+/// The number of deleted bytes below which a compaction is not worthwhile.
 const DELETED_MIN: u64 = 4 << 20;
 
-/// The largest store that is compacted as a whole while it is in use. That takes seconds, in which
-/// other compactions wait.
+/// The size in bytes of the largest store that is fully compacted while in use. That takes seconds,
+/// during which other compactions wait.
 const COMPACTED_MAX: u64 = 1 << 30;
 
-/// Keeps a store from holding much more than its rows.
+/// Keeps the size of a store on disk close to the size of its live rows.
 #[derive(Debug, Default)]
 pub struct Reclaimer {
     /// Bytes deleted since the last compaction.
     deleted: u64,
-    /// Tenths of the files of long values, the oldest, out of which compactions move what is still
-    /// needed.
+    /// The fraction of blob files that garbage collection covers, in tenths, beginning with the
+    /// oldest file. Compactions move the live values out of these files. At 0, blob garbage
+    /// collection is off.
     tenths: u64,
 }
 
 impl Reclaimer {
-    /// To be called every second or so, with the bytes of rows that have been `deleted` since. May
-    /// block for some seconds.
+    /// Adjusts blob garbage collection, and compacts the store if enough has been deleted. Call it
+    /// about once a second, with the bytes of rows `deleted` since the last call. It may block for
+    /// some seconds.
     ///
     /// # Errors
     /// [`StoreError::Database`] if an option cannot be set.
@@ -34,17 +37,19 @@ impl Reclaimer {
         let size = |name| store.property(name).unwrap_or(0);
         let (tables, values) =
             (size("rocksdb.total-sst-files-size"), size("rocksdb.total-blob-file-size"));
-        // A compaction rewrites the tables, which still hold the deleted rows. So it writes at most
-        // twice what it frees.
+        // Compact only if enough has been deleted, because a compaction has to rewrite all tables.
+        // With these thresholds, it writes at most twice as much as it frees.
         let all = tables.saturating_add(values);
         self.deleted = self.deleted.saturating_add(deleted);
         let compacts =
             all <= COMPACTED_MAX && self.deleted >= DELETED_MIN.max(tables / 3).max(all / 4);
-        // RocksDB counts a value as garbage only once a compaction has met its deletion.
+        // RocksDB counts a value as garbage only after a compaction has processed its deletion, so
+        // add what the coming compaction will find.
         let found = if compacts { std::mem::take(&mut self.deleted) } else { 0 };
         let garbage = size("rocksdb.live-blob-file-garbage-size").saturating_add(found);
-        // No more files than there is garbage: the next ones hold values that will soon be deleted
-        // anyway.
+        // If a certain fraction of the blob bytes is garbage, collect about the same fraction of
+        // the files, oldest first. Newer files hold values that will soon be deleted anyway, so
+        // moving them would be wasted work.
         let garbage = garbage.saturating_mul(10).checked_div(values);
         let tenths = garbage
             .filter(|tenths| *tenths >= 2)

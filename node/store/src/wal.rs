@@ -1,21 +1,30 @@
 //! Checks the write-ahead log before RocksDB reads it, to distinguish an interrupted write from
-//! lost data (see the head of [`super`]).
+//! lost data (see the documentation of [`super`]).
 //!
-//! A log record is a write batch {sequence number of its first write: 8, number of writes: 4,
-//! operations}. Each of our batches begins with a log-only operation that holds a [`Mark`].
+//! RocksDB gives each write a *sequence number*. Recent writes are in the log, older ones are in
+//! *table files*, and the *manifest* lists those files as a series of *edits*.
 //!
-//! Let *end* be the last sequence number that replay reaches: all records up to the first damage,
-//! continuing in the next file only if that starts at end + 1. (This happens after a crash, a
-//! recovery and a second crash.) If a file starts later and table files lack the writes in between,
-//! that is damage too: the previous file was cut at the end of a record, which RocksDB does not
-//! notice. An intact mark after the damage says that everything up to `synced` was on disk. Data is
-//! lost if the largest such `synced` exceeds *end* and everything in table files, which is known
-//! from each `floor` (the content of synced table files when the store was opened) and from the
-//! manifest's last sequence number.
+//! **Marks.** A log record is a write batch: the sequence number of its first write (8 bytes), the
+//! number of writes (4 bytes), and the operations. Each of our batches begins with a [`Mark`],
+//! which goes only into the log and not into the database. A mark has two sequence numbers:
 //!
-//! The manifest is checked as well, because RocksDB treats a shortened manifest as one with an
-//! interrupted last edit. If it has less than a `floor`, or the log starts after a gap, edits and
-//! thereby table files are missing.
+//! - `synced`: all writes up to this one were on disk when the commit began.
+//! - `floor`: all writes up to this one were in synced table files when the store was opened.
+//!
+//! **Replay.** The check simulates RocksDB's replay, which reads records up to the first damage.
+//! Let *end* be the last sequence number that it reaches. The replay continues in the next file
+//! only if that file starts at end + 1, as it does after a crash, a recovery and a second crash.
+//!
+//! A gap between two files counts as damage too, unless the table files have the missing writes. It
+//! means that the earlier file was truncated at the end of a record, which RocksDB does not notice.
+//!
+//! **Lost data.** Synced data is lost if an intact mark after the damage has a `synced` that is
+//! above *end*, and also above everything in the table files. How far the table files reach is
+//! known from each `floor`, and from the manifest's last sequence number.
+//!
+//! **The manifest** is checked as well, because RocksDB mistakes a truncated manifest for one whose
+//! last edit was interrupted. If the manifest ends before a `floor`, or there is a gap between its
+//! end and the start of the log, then edits are missing, and with them table files.
 
 use std::fs::{self, OpenOptions};
 use std::path::{Path, PathBuf};
@@ -28,11 +37,13 @@ const BATCH_HEADER: usize = 12;
 pub(super) const MARK_PREFIX: [u8; 2] = [3, 32];
 /// Length of the batch header and the mark.
 pub(super) const BATCH_HEAD: usize = BATCH_HEADER + 2 + 32;
-/// Number of bytes of a manifest edit to read for its last sequence number: id and comparator have
-/// less than 128 bytes each.
+/// The number of bytes to read from a manifest edit to find its last sequence number. It suffices
+/// because the database id and the comparator's name, which come first, are each shorter than 128
+/// bytes.
 const EDIT_HEAD: usize = 512;
 
-/// The mark in a commit.
+/// The mark at the start of each commit, which records how much of the log was durable at that
+/// time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Mark {
     /// The store's secret, so that nobody else can make a valid mark.
@@ -88,20 +99,21 @@ enum Finding {
 pub struct Tear {
     /// The log file.
     pub path: PathBuf,
-    /// Its position in bytes.
+    /// The offset in the file at which the damage begins, in bytes.
     pub offset: usize,
-    /// Whether there are intact records after it, which RocksDB might replay. Opening the store
+    /// Whether intact records follow the damage. RocksDB might replay them, so opening the store
     /// removes them.
     pub behind: bool,
 }
 
-/// Checks the log in `db_dir` of the store in `dir`. Removes a damaged end that RocksDB might
-/// replay past, in later files first, so that a crash in between leaves the same situation.
+/// Checks the log in `db_dir` of the store in `dir`, and truncates a damaged end if RocksDB might
+/// replay records after the damage. Later files are emptied first, so that a crash in between
+/// leaves the same damage to be found again.
 ///
 /// # Errors
-/// As [`judge`], and [`StoreError::Io`] if the end cannot be removed.
+/// As [`inspect`], and [`StoreError::Io`] if the end cannot be removed.
 pub(super) fn check(dir: &Path, db_dir: &Path, store: &[u8; 16]) -> Result<(), StoreError> {
-    let Some(Tear { path, offset, behind }) = judge(dir, db_dir, store)? else { return Ok(()) };
+    let Some(Tear { path, offset, behind }) = inspect(dir, db_dir, store)? else { return Ok(()) };
     tracing::warn!(log = %path.display(), offset, "the log ends with an interrupted write that was never synced");
     if !behind {
         return Ok(());
@@ -119,11 +131,12 @@ pub(super) fn check(dir: &Path, db_dir: &Path, store: &[u8; 16]) -> Result<(), S
     cut(&path, offset)
 }
 
-/// Checks the log without changes.
+/// Checks the log without changing it. Returns its damaged end, if it has one in which no synced
+/// data was lost.
 ///
 /// # Errors
 /// [`StoreError::Corrupt`] if synced data is lost, [`StoreError::Io`] if a log cannot be read.
-pub(super) fn judge(
+pub(super) fn inspect(
     dir: &Path,
     db_dir: &Path,
     store: &[u8; 16],
@@ -138,8 +151,8 @@ pub(super) fn judge(
         Replay { tables: tables.as_ref().map_or(0, |(_, tables)| *tables), ..Replay::default() };
     let logs = log_files(db_dir)?;
     if logs.is_empty() {
-        // RocksDB always keeps one log, but would start without it, and so without the newest
-        // votes.
+        // RocksDB always keeps at least one log file, so it must have been deleted. RocksDB would
+        // start without it, and the replica would lose its newest votes.
         let detail = format!(
             "{}/*.log: missing; these files hold the newest data, and must not be deleted",
             db_dir.display()
@@ -174,13 +187,14 @@ pub(super) fn judge(
             ),
         ));
     }
-    // No mark covers the intact records after the damage. RocksDB skips a zeroed page silently and
-    // would replay a later commit without an earlier one.
+    // No mark claims that the data after the damage was synced, so this is an interrupted write.
+    // Intact records after it must still be removed, because RocksDB silently skips a zeroed page
+    // and would replay a later commit without an earlier one.
     Ok(Some(Tear { path: path.clone(), offset: *offset, behind: replay.behind }))
 }
 
-/// The manifest in use and its last sequence number in table files; `None` if it is missing, which
-/// RocksDB reports.
+/// Returns the path of the current manifest, and the last sequence number that it records for the
+/// table files. Returns `None` if the manifest is missing, which RocksDB reports itself.
 fn manifest_end(db_dir: &Path) -> Result<Option<(PathBuf, u64)>, StoreError> {
     let current = db_dir.join("CURRENT");
     let name = fs::read(&current).map_err(|source| StoreError::io("read", &current, source))?;
@@ -209,12 +223,12 @@ fn manifest_end(db_dir: &Path) -> Result<Option<(PathBuf, u64)>, StoreError> {
 fn last_sequence(mut edit: &[u8]) -> Option<u64> {
     loop {
         match varint(&mut edit)? {
-            // Database id, comparator.
+            // Skip the strings: the database id and the comparator's name.
             0x2001 | 1 => {
                 let length = usize::try_from(varint(&mut edit)?).ok()?;
                 edit = edit.get(length..)?;
             }
-            // Log numbers, file number, column families.
+            // Skip the numbers: log numbers, the next file number and the highest column family.
             2 | 3 | 9 | 10 | 203 => {
                 varint(&mut edit)?;
             }
@@ -224,6 +238,7 @@ fn last_sequence(mut edit: &[u8]) -> Option<u64> {
     }
 }
 
+/// Reads a LEB128 number from the start of `bytes`, and advances past it.
 fn varint(bytes: &mut &[u8]) -> Option<u64> {
     let mut value = 0u64;
     for shift in (0..64).step_by(7) {
@@ -254,7 +269,8 @@ fn log_files(db_dir: &Path) -> Result<Vec<PathBuf>, StoreError> {
     Ok(files.into_iter().map(|(_, path)| path).collect())
 }
 
-/// The result of replaying, and of the marks.
+/// The state of a simulated replay of the log files, with the highest `floor` and `synced` of all
+/// marks seen.
 #[derive(Debug, Default)]
 struct Replay {
     /// First sequence number in the log.
@@ -265,15 +281,17 @@ struct Replay {
     tables: u64,
     floor: u64,
     synced: u64,
-    /// The first damage that no later file continues from.
+    /// The file and offset of the first damage. It is cleared again if a later file continues with
+    /// the next sequence number, because then an earlier recovery has dealt with it.
     damage: Option<(PathBuf, usize)>,
-    /// Whether there are intact records after it.
+    /// Whether intact records follow the damage.
     behind: bool,
     /// The last file read, and its length.
     last: Option<(PathBuf, usize)>,
 }
 
 impl Replay {
+    /// Continues the replay with the `findings` of the next log file, which is `bytes` long.
     fn file(&mut self, path: &Path, bytes: usize, findings: &[Finding]) {
         for (position, finding) in findings.iter().enumerate() {
             match finding {
@@ -324,7 +342,8 @@ impl Replay {
     }
 }
 
-/// The content of a log file.
+/// Lists the records, damage and stray marks of a log file, in order. `store` is the store's secret
+/// mark.
 fn findings(bytes: &[u8], store: &[u8; 16]) -> Vec<Finding> {
     let mut findings = Vec::new();
     walk(bytes, BATCH_HEAD, |frame| match frame {
@@ -340,7 +359,8 @@ fn findings(bytes: &[u8], store: &[u8; 16]) -> Vec<Finding> {
     findings
 }
 
-/// The record with this head; `None` if it is no write batch.
+/// Parses `head`, the first bytes of a log record. Returns `None` if the record is not a write
+/// batch.
 fn record(head: &[u8], store: &[u8; 16]) -> Option<Record> {
     let start = u64::from_le_bytes(*head.first_chunk()?);
     let count = u32::from_le_bytes(*head.get(8..)?.first_chunk()?);
@@ -351,7 +371,7 @@ fn record(head: &[u8], store: &[u8; 16]) -> Option<Record> {
     Some(Record { start, end, mark })
 }
 
-/// Intact marks in a damaged block.
+/// Searches a damaged block byte by byte for intact marks of this store.
 fn stray_marks<'a>(bytes: &'a [u8], store: &'a [u8; 16]) -> impl Iterator<Item = Mark> + use<'a> {
     const BEFORE: usize = FRAGMENT_HEADER + BATCH_HEADER + MARK_PREFIX.len();
     bytes.windows(store.len()).enumerate().filter(move |(_, window)| *window == store).filter_map(
@@ -365,7 +385,8 @@ fn stray_marks<'a>(bytes: &'a [u8], store: &'a [u8; 16]) -> impl Iterator<Item =
     )
 }
 
-/// Reads a log file, and its framing as that of a manifest. Returns the number of records.
+/// Parses `bytes` both as a log file and as a manifest, for fuzzing. Returns the number of records
+/// found.
 pub(super) fn records(bytes: &[u8], store: &[u8; 16]) -> usize {
     let mut edits = 0usize;
     walk(bytes, EDIT_HEAD, |frame| {

@@ -84,7 +84,7 @@ fn watch(mut socket: Socket, last: &OnceLock<Value>) -> Vec<Value> {
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn a_live_upgrade_converts_all_names_while_people_watch() {
-    // The figure in benches/RESULTS.md needs SMT_NAMES=100000 and the flags
+    // The figure in docs/internals/performance.md needs SMT_NAMES=100000 and the flags
     // `--release -- --ignored`.
     let names: usize = std::env::var("SMT_NAMES").map_or(2_000, |text| text.parse().unwrap());
     let local = Local::start(1, 3, 500);
@@ -147,7 +147,7 @@ fn a_live_upgrade_converts_all_names_while_people_watch() {
             &["publish", new.to_str().unwrap(), "--upgrade", &room.0, "--yes"],
         );
         assert_eq!(upgraded["ok"], true, "{upgraded}");
-        println!("{names} names converted in {:?}, the rehearsal included", start.elapsed());
+        println!("{names} names converted in {:?}, the preview included", start.elapsed());
         std::thread::sleep(Duration::from_millis(500));
         is_written.store(true, Ordering::Relaxed);
         let (posted, longest) = (writer.join().unwrap(), payer.join().unwrap());

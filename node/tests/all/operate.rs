@@ -97,7 +97,11 @@ fn a_running_replica_shows_how_it_does_and_takes_orders_with_its_token_alone() {
         |network: &Network, word: &str| network.running[&nodes[0]].process.errors().contains(word);
     assert!(!logged(&network, "cut decided"));
     let set = run(&["log-level", "smt_node=debug", "--state", &state]);
-    assert!(set.status.success() && text(&set).contains("it was smt_node=info,warn"), "{}", text(&set));
+    assert!(
+        set.status.success() && text(&set).contains("it was smt_node=info,warn"),
+        "{}",
+        text(&set)
+    );
     eventually("the log says more", LONG, || {
         if logged(&network, "cut decided") { Ok(()) } else { Err("silence") }
     });

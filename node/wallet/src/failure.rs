@@ -1,4 +1,5 @@
-//! The wallet's errors as outcomes of its commands.
+//! Converts the wallet's errors into command failures, each with an exit code, an error kind and
+//! advice for the user.
 
 use crate::keystore::KeystoreError;
 use crate::names::NamesError;
@@ -14,7 +15,8 @@ use smt_client::{Error, Refusal};
 use smt_types::Seq;
 use smt_types::proof::Fate;
 
-/// Payments whose outcomes are reported.
+/// The payments whose outcomes a command reports, by seq, and the journal in which to mark them as
+/// reported.
 #[derive(Debug)]
 pub struct ReportedPayments(pub Journal, pub Vec<Seq>);
 
@@ -26,7 +28,7 @@ impl Reported for ReportedPayments {
 
 /// `Into<Failure>` for the errors of `smt-client`, which knows nothing of commands.
 pub trait IntoFailure {
-    /// The error with its exit code and advice.
+    /// Converts the error into a failure with an exit code and advice.
     fn into_failure(self) -> Failure;
 }
 
@@ -106,8 +108,8 @@ impl IntoFailure for Refusal {
     }
 }
 
-/// An error of a request, with the kinds that commands use for failed connections, and with the
-/// endpoint's texts in one line.
+/// Prepares the error of a request for printing. Connection failures are mapped to the error kinds
+/// that commands use, and text from the endpoint is reduced to one line.
 pub(crate) fn printable(error: Error) -> Error {
     let cause = error.details.get("cause").filter(|_| error.is(&["unreachable", "wrong_network"]));
     let (kind, retryable, advice) = match cause.unwrap_or(&error.kind).as_str() {

@@ -1,11 +1,16 @@
-//! Encrypted keys, one file each.
+//! The key store, which keeps each key in an encrypted file that is named after the key.
 //!
-//! A file is canonical JSON with the version, address, Argon2id cost and salt, XChaCha20-Poly1305
-//! nonce, encrypted secret with its tag, and a BLAKE3 checksum. The secret is the seed (32 bytes).
-//! Unless the key was imported, the seed of its private payments follows (32), and then the entropy
-//! of its recovery phrase if the key was made here. The encryption key is Argon2id(passphrase in
-//! Unicode form NFC, salt); version, address and cost are associated data. The checksum only
-//! distinguishes a damaged file from a wrong passphrase. The file's name is the key's name.
+//! A file is canonical JSON with the version, the address, the Argon2id cost and salt, the
+//! XChaCha20-Poly1305 nonce, the encrypted secret with its tag, and a BLAKE3 checksum. The secret
+//! consists of:
+//!
+//! 1. the key's seed (32 bytes);
+//! 2. the seed for its private payments (32 bytes), unless the key was imported;
+//! 3. the entropy of its recovery phrase, if this wallet generated the key.
+//!
+//! The encryption key is Argon2id(passphrase in Unicode form NFC, salt). The version, address and
+//! cost are associated data. The checksum only distinguishes a damaged file from a wrong
+//! passphrase.
 //!
 //! Files have mode 0600 in a directory of mode 0700. Files that others can read are refused.
 
@@ -25,10 +30,10 @@ use zeroize::Zeroizing;
 /// The version of new files and the only one accepted.
 pub const VERSION: u32 = 1;
 
-/// Longest key file, in bytes.
+/// The maximum size of a key file, in bytes.
 const FILE_BYTES_MAX: usize = 4_096;
 
-/// Maximum number of keys listed.
+/// The maximum number of keys that can be listed.
 pub const KEYS_MAX: usize = 10_000;
 
 /// BLAKE3 context of the checksum.
@@ -47,11 +52,12 @@ pub struct Cost {
 }
 
 impl Cost {
-    /// For new keys: 64 MiB, three passes, parallelism 1. This is the second recommendation of RFC
-    /// 9106 except for parallelism, and takes a few tenths of a second.
+    /// The cost for new keys: 64 MiB, three passes and parallelism 1. This is the second
+    /// recommendation of RFC 9106 except for parallelism, and takes a few tenths of a second.
     pub const DEFAULT: Cost = Cost { memory_kib: 64 * 1_024, passes: 3, lanes: 1 };
 
-    /// The limit for files: a foreign file must not exhaust memory or time.
+    /// The highest cost that a key file may specify, so that an untrusted file cannot exhaust
+    /// memory or time.
     pub const MAX: Cost = Cost { memory_kib: 1_024 * 1_024, passes: 32, lanes: 16 };
 
     fn is_bounded(self) -> bool {
@@ -90,9 +96,9 @@ impl std::fmt::Display for KeyName {
 /// What is known about a key without its passphrase.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyEntry {
-    /// Its name.
+    /// The key's name.
     pub name: KeyName,
-    /// The account it owns.
+    /// The address of the key's account.
     pub address: Address,
 }
 
@@ -111,23 +117,23 @@ pub enum KeystoreError {
         /// The directory of keys.
         dir: PathBuf,
     },
-    /// The name exists.
+    /// A key with this name already exists.
     #[error("key {0} already exists; keys are never overwritten")]
     Taken(KeyName),
     /// The same key exists under another name.
     #[error("this key already exists as {0}")]
     Held(KeyName),
-    /// Others can access it.
+    /// Other users can access a key file or the directory of keys.
     #[error("others can access {} (mode {mode:o}); run: chmod {want:o} {}", path.display(), path.display())]
     TooOpen {
         /// The file or directory.
         path: PathBuf,
-        /// Its mode bits for others.
+        /// The permission bits that give other users access.
         mode: u32,
-        /// The mode it should have.
+        /// The mode that the path should have.
         want: u32,
     },
-    /// No key file of this version, or damaged.
+    /// The file is damaged, or is not a key file of this version.
     #[error("{} is damaged or no key file: {reason}", path.display())]
     Damaged {
         /// The file.
@@ -135,12 +141,12 @@ pub enum KeystoreError {
         /// What is wrong.
         reason: String,
     },
-    /// Written by a newer version.
+    /// The file was written by a newer release.
     #[error("{} has format version {got}, but this release reads version {VERSION}: install a newer release", path.display())]
     Version {
         /// The file.
         path: PathBuf,
-        /// Its version.
+        /// The file's format version.
         got: u32,
     },
     /// The passphrase does not open the file.
@@ -149,10 +155,10 @@ pub enum KeystoreError {
     /// The seed does not belong to the address in the file.
     #[error("key {0} does not belong to the address in its file")]
     Foreign(KeyName),
-    /// The key was not made by this wallet.
+    /// The key has no stored recovery phrase, because this wallet did not generate it.
     #[error("key {0} was imported or recovered, so this wallet has no recovery phrase for it")]
     NoPhrase(KeyName),
-    /// The key is not from a recovery phrase.
+    /// The key has no seed for private payments, because it was not derived from a recovery phrase.
     #[error(
         "key {0} was imported, so it has no private balance; use a key from `wallet new` or \
          `wallet recover`"
@@ -232,7 +238,7 @@ pub struct Keystore {
 }
 
 impl Keystore {
-    /// The keys in `wallet_dir`. Creates the directory if needed.
+    /// Opens the key store in `wallet_dir`, creating its directory if needed.
     ///
     /// # Errors
     /// [`KeystoreError::TooOpen`] if others can access it, [`KeystoreError::File`] if it cannot be
@@ -259,7 +265,8 @@ impl Keystore {
         self.store(name, seed.as_bytes(), crate::address_of(seed), passphrase, cost)
     }
 
-    /// Encrypts the key of a phrase's account 0 into a new file, with the phrase.
+    /// Derives the key of account 0 from `phrase`, and encrypts both the key and the phrase into a
+    /// new file.
     ///
     /// # Errors
     /// As [`Keystore::create`].
@@ -316,7 +323,7 @@ impl Keystore {
         Ok(KeyEntry { name: name.clone(), address })
     }
 
-    /// All keys in order of their names. Needs no passphrase.
+    /// Lists all keys, sorted by name. This needs no passphrase.
     ///
     /// # Errors
     /// [`KeystoreError`] for the first file that is damaged or accessible to others.
@@ -340,7 +347,7 @@ impl Keystore {
         Ok(entries)
     }
 
-    /// The key called `name`, without its passphrase.
+    /// Looks up the key called `name`. This needs no passphrase.
     ///
     /// # Errors
     /// [`KeystoreError::Unknown`] if there is none.
@@ -385,7 +392,8 @@ impl Keystore {
             .ok_or_else(|| KeystoreError::NoPhrase(name.clone()))
     }
 
-    /// Returns the seed, and the rest of the secret.
+    /// Decrypts a key file. Returns the key's seed, and the bytes of the secret that follow the
+    /// seed.
     fn decrypt(
         &self,
         name: &KeyName,
@@ -414,7 +422,7 @@ impl Keystore {
         Ok((seed, Zeroizing::new(rest.to_vec())))
     }
 
-    /// The file of a key, whether it exists or not.
+    /// Returns the path of a key's file, whether or not it exists.
     #[must_use]
     pub fn path(&self, name: &KeyName) -> PathBuf {
         self.dir.join(format!("{name}.json"))
@@ -456,7 +464,8 @@ fn parse(path: &Path, bytes: &[u8]) -> Result<(Sealed, Address), KeystoreError> 
     let version = value.pointer("/key/version").and_then(serde_json::Value::as_u64);
     let file: KeyFile = match serde_json::from_value(value) {
         Ok(file) => file,
-        // A newer version may have other fields: report the version, not damage.
+        // A file of a newer version may have other fields, and so fail to parse. In that case,
+        // report the version instead of calling the file damaged.
         Err(error) => {
             return Err(match version.and_then(|version| u32::try_from(version).ok()) {
                 Some(got) if got > VERSION => KeystoreError::Version { path: path.to_owned(), got },
@@ -510,7 +519,8 @@ fn seal(
     Ok(sealed)
 }
 
-/// The passphrase in Unicode form NFC: systems encode the same text in different ways.
+/// Normalises the passphrase to Unicode form NFC, because systems encode the same text in different
+/// ways.
 fn composed(passphrase: &Passphrase) -> Passphrase {
     Zeroizing::new(passphrase.nfc().collect())
 }

@@ -3,16 +3,18 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | [`secret`], [`keystore`] | reading secrets, storing keys encrypted |
-//! | [`phrase`] | recovery phrases, and the keys that follow from them |
-//! | [`network`] | the pinned genesis |
+//! | [`phrase`] | recovery phrases, and the keys that are derived from them |
+//! | [`network`] | the genesis that the wallet has *pinned*, that is, stored as the only one for a network |
 //! | [`names`] | the user's names for networks, with their endpoints and a default |
 //! | [`remote`] | a network's endpoints, behind one connection of [`smt_client`] |
-//! | [`send`] | runs the rules of [`smt_client::send`] over that connection |
+//! | [`send`] | sends payments over that connection, by the rules of [`smt_client::send`] |
 //! | `failure` | the exit code and the advice for each error |
 //!
-//! Invariants: a secret is never on the command line, in the environment, in a message or in an
-//! unencrypted file that the user has not asked for. The rules for payments, the journal, the
-//! failover and all verification are those of [`smt_client`].
+//! A secret never appears on the command line, in the environment or in a message. It is written to
+//! an unencrypted file only if the user asks for that.
+//!
+//! The rules for payments, the journal of signed payments, the failover and all verification come
+//! from [`smt_client`].
 //!
 //! The wallet's directory has `keys/<name>.json`, `networks.json`,
 //! `networks/<number>/{pin.json, genesis}` and `networks/<number>/<address>/…` (see
@@ -33,7 +35,7 @@ use secret::Seed;
 use smt_types::Address;
 use smt_types::crypto::SecretKey;
 
-/// The account of a seed.
+/// Returns the address of the account that `seed` controls.
 #[must_use]
 pub fn address_of(seed: &Seed) -> Address {
     SecretKey::from_seed(*seed.as_bytes()).public().address()

@@ -1,13 +1,13 @@
 //! The user's names for networks.
 //!
-//! A name stands for a genesis hash and the endpoints that serve this network. All names and the
+//! A name maps to a genesis hash and to the endpoints that serve that network. All names and the
 //! default are in one file, `networks.json`, which is replaced as a whole under a lock. The genesis
 //! itself is pinned by [`network`](crate::network), so a named network's receipts and proofs can be
 //! verified offline.
 //!
-//! A name changes its genesis hash only to that of a network which continues the old one. Otherwise
-//! it must be removed first. The name `local` is built in. It stands for the development network on
-//! this machine, and never for another kind.
+//! A name can be pointed at a new genesis hash only if the new network continues the old one after
+//! a restart. Otherwise the name must be removed first. The name `local` is built in. It always
+//! refers to the development network on this machine, never to another kind of network.
 
 use crate::network::{Network, NetworkError};
 use serde::{Deserialize, Serialize};
@@ -23,22 +23,24 @@ const FILE: &str = "networks.json";
 const LOCK_FILE: &str = "networks.lock";
 const LOCAL: &str = "local";
 
-/// Only later versions of the file have the field `version`.
+/// The format version of the file. A file of this version has no `version` field, but later ones
+/// do.
 const VERSION: u32 = 1;
 
-/// Most names in a wallet.
+/// The maximum number of names in a wallet.
 const NAMES_MAX: usize = 256;
 
-/// Most endpoints of a network. A command may try them all.
+/// The maximum number of endpoints of a network. A command may try them all.
 const ENDPOINTS_MAX: usize = 8;
 
-/// Longest URL of an endpoint, in bytes.
+/// The maximum length of an endpoint's URL, in bytes.
 const URL_BYTES_MAX: usize = 512;
 
-/// Longest file, in bytes: room for all of the above.
+/// The maximum size of the file, in bytes. It fits the maximum number of names, each with the
+/// maximum number of URLs.
 const FILE_BYTES_MAX: usize = 4 << 20;
 
-/// A network's name, with the same form as a key's.
+/// A network's name. It follows the same rules as a key's name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String")]
 pub struct NetworkName(String);
@@ -81,14 +83,15 @@ impl std::fmt::Display for NetworkName {
     }
 }
 
-/// What a name stands for.
+/// The network that a name refers to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Named {
-    /// The hash that the user has given.
+    /// The genesis hash that the user supplied.
     #[serde(with = "hash_text")]
     pub genesis_hash: Digest,
-    /// URLs, in the order in which they are tried. Empty on a machine that only signs and verifies.
+    /// The endpoints' URLs, in the order in which they are tried. The list is empty on a machine
+    /// that only signs and verifies.
     pub endpoints: Vec<String>,
 }
 
@@ -96,7 +99,7 @@ pub struct Named {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Names {
-    /// `None` until there is a network, or the user chooses `local`.
+    /// The default network. It is `None` until a network is added or the user chooses `local`.
     default: Option<NetworkName>,
     networks: BTreeMap<NetworkName, Named>,
 }
@@ -106,7 +109,7 @@ pub struct Names {
 pub struct Saved {
     /// The network's name.
     pub name: NetworkName,
-    /// Whether commands use it without `--network`.
+    /// Whether commands use this network when `--network` is omitted.
     pub is_default: bool,
 }
 
@@ -134,7 +137,7 @@ pub enum NamesError {
         /// The names that exist.
         known: String,
     },
-    /// The name stands for another genesis.
+    /// The name already refers to a network with another genesis.
     #[error(
         "{name} is the network with genesis {pinned}. Choose another name, or first run: smt-node \
          network remove {name}"
@@ -142,7 +145,7 @@ pub enum NamesError {
     Taken {
         /// The name.
         name: NetworkName,
-        /// Its genesis hash.
+        /// The genesis hash that the name refers to.
         pinned: Digest,
     },
     /// Invalid endpoint.
@@ -166,7 +169,7 @@ pub enum NamesError {
 }
 
 impl Names {
-    /// The names in `wallet_dir`; none if it does not exist.
+    /// Reads the names in `wallet_dir`. A missing file yields no names.
     ///
     /// # Errors
     /// [`NamesError::Network`] if the file is damaged or cannot be read.
@@ -193,7 +196,7 @@ impl Names {
         self.networks.iter()
     }
 
-    /// What a name stands for; `None` for `local`.
+    /// Returns the network that `name` refers to, or `None` for `local`.
     ///
     /// # Errors
     /// [`NamesError::Unknown`].
@@ -207,7 +210,8 @@ impl Names {
         Err(NamesError::Unknown { name: name.clone(), known: known.join(", ") })
     }
 
-    /// The name that this genesis has already, or the first free one for its kind of network.
+    /// Chooses a name for `network`: the name that its genesis already has, or else the first free
+    /// one for its kind (`testnet`, `testnet-2` and so on).
     fn name_for(&self, network: &Network) -> NetworkName {
         let is_same = |name: &&NetworkName| {
             self.networks.get(name).is_some_and(|named| named.genesis_hash == network.hash())
@@ -229,11 +233,12 @@ impl Names {
     }
 }
 
-/// Checks `genesis_file` against `hash`, pins it and names it. Works offline, and repeating it
-/// changes nothing.
+/// Verifies `genesis_file` against `hash`, pins it and gives the network a name. This works offline
+/// and is idempotent.
 ///
-/// Without `name`, the network keeps the name that it has, or is called `testnet`, `mainnet` or
-/// `devnet`. `endpoints` go before those already known. The first network becomes the default.
+/// If `name` is `None`, the network keeps its current name, or is called `testnet`, `mainnet` or
+/// `devnet`. The new `endpoints` are placed before the known ones. The first network that is saved
+/// becomes the default.
 ///
 /// # Errors
 /// [`NamesError`]. The names are then unchanged.
@@ -289,8 +294,8 @@ pub fn make_default(wallet_dir: &Path, name: &NetworkName) -> Result<(), NamesEr
     })
 }
 
-/// Removes a name. The network's pinned genesis and its payments stay, so no seq is ever signed
-/// twice.
+/// Removes a name. The network's pinned genesis and its stored payments are kept. So if the network
+/// is added again, the wallet still knows which seqs it has signed, and never signs one twice.
 ///
 /// # Errors
 /// [`NamesError::Unknown`], [`NamesError::Local`].
@@ -317,7 +322,8 @@ pub fn endpoint(url: &str) -> Result<String, NamesError> {
     }
 }
 
-/// Reads, changes and replaces the file, while other processes wait.
+/// Reads the names file, applies `edit` and replaces the file, holding a lock that makes other
+/// processes wait.
 fn change<T>(
     wallet_dir: &Path,
     edit: impl FnOnce(&mut Names) -> Result<T, NamesError>,

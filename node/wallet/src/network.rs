@@ -1,9 +1,10 @@
 //! The wallet's networks, each identified by its genesis.
 //!
-//! A payment names its network by a 32-bit number, and so does the journal. The first contact pins
-//! this number to a genesis hash and stores the genesis file. Later, an endpoint with the same
-//! number but another genesis is refused: a payment signed for it would be valid in both networks.
-//! [`smt_client::Network`] verifies receipts and proofs against it.
+//! Payments and the journal name a network by a 32-bit number. On first contact, the wallet *pins*
+//! the network: it records the genesis hash for this number and stores the genesis file. From then
+//! on it refuses an endpoint with the same number but another genesis, because a payment signed for
+//! that endpoint would be valid in both networks. [`smt_client::Network`] verifies receipts and
+//! proofs against the pinned genesis.
 
 use smt_api::schema::NodeInfo;
 use smt_base::durable;
@@ -56,7 +57,7 @@ pub enum NetworkError {
         /// Whether the pinned network is a development network.
         is_development: bool,
     },
-    /// A test network or a network of value whose genesis hash the user has not given.
+    /// The network is not a development network, and the user has not supplied its genesis hash.
     #[error(
         "network {0} is new to this wallet, and is no development network. Get its genesis hash \
          from a source you trust, not from an endpoint, and run: smt-node network add NAME URL \
@@ -91,13 +92,13 @@ pub enum NetworkError {
     /// The genesis is invalid.
     #[error("the genesis is invalid")]
     Genesis(#[from] GenesisError),
-    /// Its verifying key is invalid.
+    /// The verifying key in the genesis is invalid.
     #[error("the genesis is invalid")]
     Key(#[from] smt_genesis::NetworkKeyError),
-    /// Its accounts are invalid.
+    /// The accounts in the genesis are invalid.
     #[error("the genesis is invalid")]
     State(#[from] LedgerError),
-    /// Its pin cannot be read or written.
+    /// The network's pin cannot be read or written.
     #[error(transparent)]
     Pin(#[from] JournalError),
     /// A stored file is damaged.
@@ -119,8 +120,9 @@ pub enum NetworkError {
     },
 }
 
-/// Advice after [`NetworkError::OtherGenesis`]. Forgetting a network forgets its payments. Where
-/// money has value, an endpoint's claim does not justify that.
+/// Returns the advice for [`NetworkError::OtherGenesis`]. Forgetting a network also forgets its
+/// payments, so we suggest it only for a development network. For any other network, one endpoint's
+/// claim is not enough reason to give up those records.
 fn advice(network: NetworkId, is_development: bool) -> String {
     if is_development {
         format!(
@@ -132,7 +134,7 @@ fn advice(network: NetworkId, is_development: bool) -> String {
     }
 }
 
-/// The genesis hash, which identifies a network in answers, flags and messages.
+/// Computes the genesis hash, which identifies a network in replies, flags and messages.
 ///
 /// Takes one hash per account and about 1 ms per shard.
 ///
@@ -162,8 +164,9 @@ pub fn read_genesis(
 }
 
 impl Network {
-    /// The network that an endpoint names in `info`, checked against the pin, or pinned now.
-    /// `fetch` gets the genesis with a hash.
+    /// Returns the network that an endpoint reports in `info`. The network is checked against the
+    /// wallet's pin, or is pinned now if it is new. `wanted` is the genesis hash that the user
+    /// expects, if any. `fetch` downloads the genesis with a given hash.
     pub(crate) fn contact(
         wallet_dir: &Path,
         info: &NodeInfo,
@@ -176,7 +179,8 @@ impl Network {
         }
         let dir = dir_for(wallet_dir, network, found)?;
         match Network::load(&dir) {
-            // The stored file can be fetched again: the pin has its hash.
+            // A missing or damaged genesis file is safe to fetch again, because it is verified
+            // against its hash.
             Err(NetworkError::Damaged { .. } | NetworkError::Unknown(_)) => {
                 adopt(dir, network, found, fetch(found)?, wanted.is_some())
             }
@@ -200,7 +204,7 @@ impl Network {
         )
     }
 
-    /// A network contacted before. Works offline.
+    /// Loads a network that the wallet has contacted before. Works offline.
     ///
     /// # Errors
     /// [`NetworkError::Unknown`] if it was never contacted.
@@ -273,7 +277,7 @@ impl Network {
         })
     }
 
-    /// Its number.
+    /// The network's number.
     #[must_use]
     pub fn id(&self) -> NetworkId {
         self.genesis().network
@@ -291,19 +295,20 @@ impl Network {
         self.genesis().limits.fee()
     }
 
-    /// The directory of its journals.
+    /// The directory that holds the network's journals, which record each account's signed
+    /// payments.
     #[must_use]
     pub fn dir(&self) -> &Path {
         &self.dir
     }
 
-    /// The prefix of its addresses.
+    /// The prefix of the network's addresses.
     #[must_use]
     pub fn hrp(&self) -> Hrp {
         self.genesis().hrp()
     }
 
-    /// An address with this network's prefix.
+    /// Formats an address with this network's prefix.
     #[must_use]
     pub fn show(&self, address: &Address) -> String {
         address.to_bech32(self.hrp())
@@ -316,7 +321,8 @@ impl Network {
     }
 }
 
-/// The directory of a network, unless its number is pinned to another genesis.
+/// Returns the directory of `network`. Fails if its number is pinned to a genesis hash other than
+/// `found`.
 fn dir_for(wallet_dir: &Path, network: NetworkId, found: Digest) -> Result<PathBuf, NetworkError> {
     let dir = network_dir(wallet_dir, network);
     match Pin::read(&dir)? {
@@ -330,14 +336,18 @@ fn dir_for(wallet_dir: &Path, network: NetworkId, found: Digest) -> Result<PathB
 fn other_genesis(dir: &Path, network: NetworkId, pinned: Digest, found: Digest) -> NetworkError {
     let is_development = match Network::load(dir) {
         Ok(pinned) => pinned.genesis().is_development(),
-        // The library pins a network without storing its genesis.
+        // The library `smt-client` can pin a network without storing its genesis. Without the
+        // genesis, derive the kind of network from its number.
         Err(_) => NetworkKind::of_number(network) == NetworkKind::Development,
     };
     NetworkError::OtherGenesis { network, pinned, found: found.to_string(), is_development }
 }
 
-/// Checks that the genesis of this hash is of this network, stores it and pins the network.
-/// `is_named`: whether the user knows the hash or the file from another source.
+/// Checks that `genesis`, whose hash is `hash`, belongs to `network`, then pins the network and
+/// stores the genesis.
+///
+/// `is_named` is true if the user obtained the hash or the file from a source other than the
+/// endpoint. Without that, only a development network can be newly pinned.
 fn adopt(
     dir: PathBuf,
     network: NetworkId,
@@ -353,7 +363,7 @@ fn adopt(
     if is_new && !is_named && !verified.is_development() {
         return Err(NetworkError::Unnamed(network));
     }
-    // Another process may be pinning it at the same time.
+    // Another process may be pinning the same network concurrently, so check which pin was kept.
     let pinned = Pin { hash, file: verified.genesis().file_digest() }.keep(&dir)?;
     if pinned.hash != hash {
         return Err(other_genesis(&dir, network, pinned.hash, hash));
@@ -365,7 +375,7 @@ fn adopt(
     Ok(Network { dir, verified, news })
 }
 
-/// The notice about a new network.
+/// Returns the notice that tells the user about a newly pinned network.
 fn first_contact(dir: &Path, network: NetworkId, hash: Digest, is_named: bool) -> String {
     let source = if is_named { "" } else { ", according to the endpoint" };
     let mut text =

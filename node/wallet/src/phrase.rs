@@ -1,10 +1,11 @@
 //! Recovery phrases: words from which a key can be derived again.
 //!
 //! [BIP-39] turns the English words into 64 bytes, with an empty BIP-39 passphrase. [SLIP-10]
-//! derives an ed25519 key from these, at the path `m/44'/7564660'/ACCOUNT'`. The coin type is `smt`
-//! in ASCII. A key has the same address in all networks, apart from the prefix. The secret of the
-//! account's private payments lies at `m/32'/7564660'/ACCOUNT'`, so neither of the two reveals the
-//! other.
+//! derives an ed25519 key from these bytes, at the path `m/44'/7564660'/ACCOUNT'`. The coin type,
+//! 7564660, is `smt` in ASCII. A key has the same address in all networks, apart from the prefix.
+//!
+//! The secret for the account's private payments is derived at another path,
+//! `m/32'/7564660'/ACCOUNT'`. So the key and that secret reveal nothing about each other.
 //!
 //! [BIP-39]: https://github.com/bitcoin/bips/blob/master/bip-0039.mediawiki
 //! [SLIP-10]: https://github.com/satoshilabs/slips/blob/master/slip-0010.md
@@ -16,19 +17,21 @@ use sha2::Sha512;
 use unicode_normalization::UnicodeNormalization as _;
 use zeroize::Zeroizing;
 
-/// The path before the account: BIP-44's purpose, and our coin type.
+/// The derivation path up to the account number: BIP-44's purpose, and our coin type.
 const PATH: [u32; 2] = [44, 0x73_6d_74];
 
-/// The same for private payments, with the purpose that Zcash's ZIP-32 has for them.
+/// The derivation path up to the account number for private payments: the purpose from Zcash's
+/// ZIP-32, and our coin type.
 const PRIVATE_PATH: [u32; 2] = [32, 0x73_6d_74];
 
-/// Marks a hardened index. SLIP-10 has no others for ed25519.
+/// The bit that marks an index as hardened. SLIP-10 allows only hardened indexes for ed25519.
 const HARDENED: u32 = 1 << 31;
 
 /// The largest number of an account.
 pub const ACCOUNT_MAX: u32 = HARDENED - 1;
 
-/// Room for 24 words, so that a text never moves and leaves a copy behind.
+/// The capacity for the text of 24 words, in bytes. Reserving it prevents a reallocation, which
+/// would leave a copy of the secret in memory.
 const TEXT_BYTES: usize = 24 * 9;
 
 /// A valid phrase. Wiped from memory when dropped, and printed only through [`Phrase::words`].
@@ -43,10 +46,11 @@ impl Phrase {
         Ok(Phrase::from_entropy(Seed::generate()?.as_bytes()).expect("BIP-39 allows 32 bytes"))
     }
 
-    /// Reads 12, 15, 18, 21 or 24 words, in either case and with any white space.
+    /// Parses a phrase of 12, 15, 18, 21 or 24 words, in upper or lower case and separated by any
+    /// white space.
     ///
     /// # Errors
-    /// [`SecretError`] says what is wrong, without any of the words.
+    /// [`SecretError`] describes the problem without quoting any of the words.
     pub fn parse(text: &str) -> Result<Phrase, SecretError> {
         let mut plain = Zeroizing::new(String::with_capacity(text.len()));
         plain.extend(text.nfkd().flat_map(char::to_lowercase));
@@ -70,13 +74,14 @@ impl Phrase {
         text
     }
 
-    /// The key of an account, at most [`ACCOUNT_MAX`]. Takes a few milliseconds.
+    /// Derives the key of `account`, which must be at most [`ACCOUNT_MAX`]. This takes a few
+    /// milliseconds.
     #[must_use]
     pub fn key(&self, account: u32) -> Seed {
         self.seeds(account).public
     }
 
-    /// That key, and the secret of the account's private payments.
+    /// Derives both the key of `account` and the secret for its private payments.
     #[must_use]
     pub fn seeds(&self, account: u32) -> Seeds {
         let seed = Zeroizing::new(self.0.to_seed_normalized(""));
@@ -110,7 +115,8 @@ struct Extended {
 }
 
 impl Extended {
-    /// The two halves of HMAC-SHA512.
+    /// Computes HMAC-SHA512 of `data` under `secret`, and splits it into the key and the chain
+    /// code.
     fn of(secret: &[u8], data: &[&[u8]]) -> Extended {
         let mut mac =
             Hmac::<Sha512>::new_from_slice(secret).expect("HMAC takes keys of any length");
@@ -122,7 +128,7 @@ impl Extended {
     }
 }
 
-/// SLIP-10 for ed25519. Hardens every index of `path`.
+/// Derives the ed25519 key at `path` as in SLIP-10, hardening every index.
 fn derive(seed: &[u8], path: impl IntoIterator<Item = u32>) -> Extended {
     path.into_iter().fold(Extended::of(b"ed25519 seed", &[seed]), |parent, index| {
         Extended::of(

@@ -1,9 +1,9 @@
 //! The endpoints of the network that a command uses, behind one [`Connection`] of the client
 //! library.
 //!
-//! A command begins at the first endpoint that is ready, and goes on at the next one if that fails,
-//! hangs or is behind. A request tries each endpoint once, so the user learns at once if none
-//! works.
+//! A command starts with the first endpoint that is ready, and fails over to the next if that one
+//! fails, hangs or lags behind. A request tries each endpoint only once, so the user learns
+//! promptly if none works.
 
 use crate::IntoFailure as _;
 use crate::names::{Named, NetworkName};
@@ -25,20 +25,21 @@ use std::path::Path;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-/// The endpoints of a network. The first call connects, so a command that works offline needs none
-/// of them.
+/// The endpoints of a network. The connection is made on the first call, so a command that works
+/// offline needs no endpoint.
 #[derive(Clone, Debug)]
 pub struct Remote {
     name: Option<NetworkName>,
     genesis_hash: Option<Digest>,
-    /// Without a name, it is empty until the development network on this machine is found.
+    /// The endpoints' URLs. If the user gave neither a network name nor a URL, this is unset until
+    /// the development network on this machine is found.
     endpoints: OnceLock<Vec<String>>,
     connection: OnceLock<Connection>,
     user: OnceLock<Key>,
 }
 
 impl Remote {
-    /// The node at `url`, or else the development network on this machine.
+    /// Targets the node at `url`, or the development network on this machine if there is no URL.
     #[must_use]
     pub fn new(url: Option<String>) -> Remote {
         let endpoints =
@@ -52,7 +53,7 @@ impl Remote {
         }
     }
 
-    /// A named network. Endpoints with another genesis are never used.
+    /// Targets a named network. Endpoints with another genesis are never used.
     #[must_use]
     pub fn named(name: NetworkName, Named { genesis_hash, endpoints }: Named) -> Remote {
         Remote {
@@ -69,20 +70,22 @@ impl Remote {
         self.name.as_ref()
     }
 
-    /// The genesis hash that this name stands for.
+    /// The genesis hash of the network, if it was chosen by name.
     #[must_use]
     pub fn genesis_hash(&self) -> Option<Digest> {
         self.genesis_hash
     }
 
-    /// Whether it still has to look for the development network on this machine.
+    /// Whether no endpoint is known yet, so that the development network on this machine still has
+    /// to be found.
     #[must_use]
     pub fn is_local(&self) -> bool {
         self.endpoints.get().is_none()
     }
 
-    /// A second connection, which begins at the first endpoint that is wanted, or else at the first
-    /// that answers. In that case, the number says how many have not answered.
+    /// Opens a second connection, which starts at the first endpoint that satisfies `is_wanted`,
+    /// and returns it with the number 0. If no endpoint does, the connection starts at the first
+    /// endpoint that answers, and the returned number counts the endpoints that did not answer.
     ///
     /// # Errors
     /// No endpoint answers.
@@ -123,10 +126,11 @@ impl Remote {
         Ok(endpoints.get(index).expect("the connection was made with these endpoints"))
     }
 
-    /// The endpoint's network, checked against the wallet's pin, or pinned now. From then on, no
-    /// endpoint of another network is used.
+    /// Returns the endpoint's network. If the wallet knows a network with that number, the genesis
+    /// hashes must match. Otherwise the wallet records the new network's hash. From then on, the
+    /// connection uses no endpoint of another network.
     ///
-    /// `wanted`: the genesis hash from another source, if the user has one.
+    /// `wanted` is the genesis hash that the user has from another source, if any.
     ///
     /// # Errors
     /// [`NetworkError`].
@@ -157,12 +161,13 @@ impl Remote {
         }
     }
 
-    /// Logs in with `key` whenever an endpoint asks for a login. The first key stays.
+    /// Logs in with `key` whenever an endpoint asks for a login. If a key is already set, this call
+    /// has no effect.
     pub fn log_in(&self, key: &SecretKey) {
         self.user.get_or_init(|| key.clone().into());
     }
 
-    /// Calls a method that is safe to repeat, which is any but the faucet.
+    /// Calls a method that is safe to retry. All methods are, except the faucet.
     ///
     /// # Errors
     /// The last endpoint's error.
@@ -200,8 +205,8 @@ impl Remote {
         self.call::<methods::GetAccount>(&ByAddress { address: address.into() })
     }
 
-    /// The value at `key` of an object's state, proven under the returned header, which the
-    /// object's committee has signed.
+    /// Fetches the value at `key` of an object's state, and verifies its proof. Returns the value
+    /// with the header that it is proven under, which the object's committee has signed.
     ///
     /// # Errors
     /// The node's error, or `proof_refused`.
@@ -219,7 +224,8 @@ impl Remote {
         proven.map_err(|error| Failure::new(Exit::Failed, "proof_refused", &error))
     }
 
-    /// Waits for the reply of `object` to anybody's payment, and verifies its receipt.
+    /// Waits for the reply of `object` to the payment `id`, which may be from any payer, and
+    /// verifies the reply's receipt.
     ///
     /// # Errors
     /// The last endpoint's error.
@@ -274,9 +280,10 @@ impl Remote {
     }
 }
 
-/// What `local` stands for: of the nodes at `urls`, the last started one of a development network.
-/// A node that has joined another kind of network may use the same ports, but that network is
-/// reached only by its name or its URL.
+/// Resolves the network name `local`. Among the nodes at `urls` that belong to a development
+/// network, it returns the one that started last. Nodes of other kinds of network are skipped, even
+/// if they use the same ports. The user must choose such a network explicitly, by its name or its
+/// URL.
 ///
 /// # Errors
 /// `unreachable` if there is none.

@@ -1,5 +1,5 @@
-//! Reads secrets from a terminal, a file, a file descriptor or standard input. Never from the
-//! command line or the environment, which other processes can read.
+//! Reads secrets from a terminal, a file, a file descriptor or standard input. Secrets never come
+//! from the command line or the environment, because other processes can read those.
 
 use smt_base::durable::{self, MOUNTED_SECRETS};
 use smt_base::text::{self, NotText};
@@ -8,16 +8,16 @@ use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
-/// Longest passphrase, in bytes.
+/// The maximum length of a passphrase, in bytes.
 pub const PASSPHRASE_BYTES_MAX: usize = 1_024;
 
-/// Shortest passphrase of a new key, in bytes.
+/// The minimum length of a new key's passphrase, in bytes.
 pub const PASSPHRASE_BYTES_MIN: usize = 8;
 
-/// Longest file that holds one hex key: 64 digits with room for white space.
+/// The maximum size of a file with one hex key, in bytes. It fits 64 digits and some white space.
 const KEY_FILE_BYTES_MAX: usize = 256;
 
-/// Longest file that holds a recovery phrase.
+/// The maximum size of a file with a recovery phrase, in bytes.
 const PHRASE_FILE_BYTES_MAX: usize = 1_024;
 
 /// The 32 secret bytes of an ed25519 key. Wiped from memory when dropped, never printed.
@@ -25,16 +25,16 @@ const PHRASE_FILE_BYTES_MAX: usize = 1_024;
 pub struct Seed(Zeroizing<[u8; 32]>);
 
 impl Seed {
-    /// Takes the bytes over.
+    /// Wraps the secret bytes.
     #[must_use]
     pub fn new(bytes: [u8; 32]) -> Seed {
         Seed(Zeroizing::new(bytes))
     }
 
-    /// New bytes from the operating system.
+    /// Generates a random seed.
     ///
     /// # Errors
-    /// [`SecretError::Random`] if it has none.
+    /// [`SecretError::Random`] if the operating system provides no random bytes.
     pub fn generate() -> Result<Seed, SecretError> {
         let mut bytes = Zeroizing::new([0u8; 32]);
         getrandom::fill(bytes.as_mut()).map_err(|error| SecretError::Random(error.to_string()))?;
@@ -73,8 +73,8 @@ impl std::fmt::Debug for Seed {
     }
 }
 
-/// The two secrets that a recovery phrase gives an account. An application that gets the public one
-/// cannot touch private money.
+/// The two secrets that are derived from a recovery phrase for one account. An application that is
+/// given only the `public` seed cannot touch the account's private money.
 #[derive(Clone, Debug)]
 pub struct Seeds {
     /// Signs public payments and calls.
@@ -83,7 +83,7 @@ pub struct Seeds {
     pub private: Seed,
 }
 
-/// Random bytes that are no secret, such as a nonce or a salt.
+/// Returns random bytes for a value that need not stay secret, such as a nonce or a salt.
 ///
 /// # Errors
 /// [`SecretError::Random`] if the operating system has none.
@@ -109,10 +109,10 @@ pub enum SecretError {
         /// Length of what was read.
         digits: usize,
     },
-    /// A seed with other characters.
+    /// The seed contains a character that is not a hex digit.
     #[error("expected a key of 64 hex digits, but character {place} is not 0 to 9 or a to f")]
     NotHex {
-        /// The place of the first one, from 1 and without `0x`.
+        /// The position of the first such character, counted from 1 and not counting `0x`.
         place: usize,
     },
     /// A phrase of the wrong length.
@@ -123,7 +123,7 @@ pub enum SecretError {
         "word {0} of the recovery phrase is not in the English list of BIP-39; check its spelling"
     )]
     UnknownWord(usize),
-    /// The words do not fit together.
+    /// The phrase's checksum does not match its words.
     #[error(
         "the recovery phrase has a wrong checksum: a word is wrong, or the words are in another \
          order"
@@ -135,22 +135,22 @@ pub enum SecretError {
     /// The source could not be read.
     #[error("cannot read {from}")]
     Read {
-        /// What was read.
+        /// The name of the source that could not be read.
         from: String,
         /// The cause.
         #[source]
         source: io::Error,
     },
-    /// Not text.
+    /// The source does not contain text.
     #[error("cannot read {0}: {1}")]
     NotText(String, NotText),
     /// There is neither a terminal nor another source.
     #[error("cannot ask for {0} without a terminal; use a file or a file descriptor (see --help)")]
     NoTerminal(&'static str),
-    /// The two inputs differ.
+    /// The passphrase and its confirmation differ.
     #[error("the two passphrases differ")]
     Differ,
-    /// Too short for a new key.
+    /// The passphrase is too short for a new key.
     #[error("the passphrase is too short: {0} bytes instead of at least {PASSPHRASE_BYTES_MIN}")]
     TooShort(usize),
 }
@@ -162,7 +162,7 @@ pub struct PassphraseSource {
     /// --passphrase-file
     #[arg(long, value_name = "N")]
     pub passphrase_fd: Option<u16>,
-    /// Read the passphrase from the first line of this file, which only you may be able to read
+    /// Read the passphrase from the first line of this file. The file must be readable only by you
     #[arg(long, value_name = "FILE", env = "SMT_PASSPHRASE_FILE")]
     pub passphrase_file: Option<PathBuf>,
 }
@@ -179,7 +179,8 @@ impl PassphraseSource {
         }
     }
 
-    /// A passphrase for a new key called `name`: asked for twice on a terminal.
+    /// Reads the passphrase for a new key called `name`. On a terminal, the user has to enter it
+    /// twice.
     ///
     /// # Errors
     /// [`SecretError`]; also if it is too short.
@@ -204,8 +205,8 @@ impl PassphraseSource {
 
     fn read_given(&self) -> Result<Option<Passphrase>, SecretError> {
         let path = match (&self.passphrase_fd, &self.passphrase_file) {
-            // The descriptor is opened again by its name: taking over a raw number cannot be done
-            // safely.
+            // Reopen the descriptor by its path, because safe Rust cannot take ownership of a raw
+            // descriptor number.
             (Some(number), _) => PathBuf::from(format!("/dev/fd/{number}")),
             (None, Some(path)) => path.clone(),
             (None, None) => return Ok(None),
@@ -256,7 +257,8 @@ fn read_input(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError>
 
 fn read_text(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError> {
     let name = path.display().to_string();
-    // The user may have given the secret itself instead of its file.
+    // The user may have passed the secret itself instead of a path, so keep it out of error
+    // messages.
     let name = if name.contains('/') { &name } else { text::unless_secret(&name) };
     let fault = |source| SecretError::Read { from: name.to_owned(), source };
     if durable::foreign_mode(path).map_err(fault)? != 0 {

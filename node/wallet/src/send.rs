@@ -14,10 +14,10 @@ use smt_client::{Key, Round};
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, PaymentId, Seq, SignedPayment};
 
-/// An open payment, and what became of it.
+/// A journal entry for a payment that was unfinished, and the result of sending it again.
 pub type Finished = (Entry, Result<Sent, SendError>);
 
-/// One account's payments in one network.
+/// Sends the payments of one account in one network.
 pub struct Sender<'a> {
     remote: &'a Remote,
     /// The network, pinned.
@@ -34,13 +34,15 @@ impl<'a> Sender<'a> {
         Sender { remote, network, journal: network.journal(payer), on_resend: |_, _| {} }
     }
 
-    /// Calls `on_resend` with seq and id of each payment that is sent again before a new one.
+    /// Sets a callback that receives the seq and id of each earlier payment that is resent before a
+    /// new one.
     #[must_use]
     pub fn telling(self, on_resend: fn(Seq, PaymentId)) -> Sender<'a> {
         Sender { on_resend, ..self }
     }
 
-    /// Signs and sends a payment, or continues the one that the request stands for.
+    /// Signs and sends a payment. If an earlier command has already signed a payment for the same
+    /// request, this resumes that payment instead.
     ///
     /// # Errors
     /// [`SendError`]; the variants say whether something was signed.
@@ -61,7 +63,7 @@ impl<'a> Sender<'a> {
         block_on(self.rules(&self.endpoint()?).submit(signed, patience))
     }
 
-    /// Sends all open payments that no other process is sending.
+    /// Resends all unfinished payments in the journal that no other process is sending.
     ///
     /// # Errors
     /// [`SendError::Journal`].
@@ -81,14 +83,16 @@ impl<'a> Sender<'a> {
     }
 }
 
-/// An endpoint whose errors can become part of a line that the command prints.
+/// An endpoint whose errors are reduced to one line, so that a command can print them.
 struct Printable(Round);
 
 impl Endpoint for Printable {
     fn ask<'a>(&'a self, query: Query<'a>) -> BoxFuture<'a, smt_client::Result<Value>> {
         Box::pin(async move {
             let mut reply = self.0.ask(query).await.map_err(printable);
-            // A proxy may answer with a page of its own, and still have passed the payment on.
+            // The error `not_a_node` means that the reply was not a node's. A proxy may send its
+            // own error page even though it has forwarded the payment, so treat that error as
+            // retryable.
             if let (Query::Submit(..) | Query::SubmitAll(..) | Query::Outcome(..), Err(error)) =
                 (query, &mut reply)
             {
@@ -103,8 +107,8 @@ impl Endpoint for Printable {
     }
 }
 
-/// The last line of a payment's report, with its line feed in front. It is empty unless an earlier
-/// command has made the payment.
+/// Returns a line to append to a payment's report, which explains that an earlier command has made
+/// the payment. The line begins with a line feed. The result is empty unless `is_resumed` is set.
 #[must_use]
 pub fn resumed(is_resumed: bool, has_idempotency_key: bool) -> &'static str {
     match (is_resumed, has_idempotency_key) {

@@ -142,8 +142,7 @@ smt_client::data! {
     }
 }
 
-/// A program whose names clash with those of the languages, and which tries to inject code and to
-/// end the comment: */.
+/// A program whose names clash with those of the languages, and which tries to inject code and to end the comment: */.
 #[derive(Clone)]
 pub struct Array {
     object: smt_client::SharedObject,
@@ -269,8 +268,7 @@ impl Array {
 pub mod blocking {
     use super::*;
 
-    /// A program whose names clash with those of the languages, and which tries to inject code and
-    /// to end the comment: */.
+    /// A program whose names clash with those of the languages, and which tries to inject code and to end the comment: */.
     #[derive(Clone)]
     pub struct Array {
         object: smt_client::blocking::SharedObject,

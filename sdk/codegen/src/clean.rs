@@ -1,4 +1,8 @@
-//! Makes a description fit to be written as code.
+//! Sanitises a program's description, so that it can be written as code in a target language.
+//!
+//! Anybody can publish a description, so its names and texts are untrusted. Every name becomes a
+//! valid identifier that is unique in its scope, and every text becomes a single line. In a
+//! description, a *record* is a struct and a *choice* is an enum, whose variants are its *cases*.
 
 use crate::library::Library;
 use smt_ledger::objects::{
@@ -9,46 +13,49 @@ use std::ops::RangeInclusive;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_xid::UnicodeXID as _;
 
-/// What a language allows. The lists have the words that it, or the generated code, has taken.
+/// The naming and typing rules of a target language. Each string lists, separated by spaces, the
+/// words that the language or the generated code reserves.
 pub(super) struct Rules {
-    /// Spells a method, a parameter or a field.
+    /// Converts the name of a method, a parameter or a field to the language's convention.
     pub(super) spell: fn(&str) -> String,
     pub(super) types: &'static str,
     pub(super) cases: &'static str,
-    /// No method, parameter or field has one of these names.
+    /// The words that no method, parameter or field may have as its name.
     pub(super) members: &'static str,
     pub(super) methods: &'static str,
     pub(super) parameters: &'static str,
-    /// A tuple of another length becomes a record.
+    /// The tuple lengths that the language supports. A tuple of any other length becomes a record.
     pub(super) tuples: RangeInclusive<usize>,
-    /// Whether any value can be a key. If not, a set or a map with other keys than [`is_key`]
-    /// allows becomes a list.
+    /// Whether any value can be a key. If not, a set or a map whose keys fail [`is_key`] becomes a
+    /// list.
     pub(super) takes_any_key: bool,
 }
 
-/// All its names are identifiers. Its texts are one line each, in which a language still has to
-/// escape the end of a comment.
+/// A sanitised description. All its names are valid identifiers, and each of its texts is one line.
+/// A generator still has to escape anything in a text that would end a comment.
 pub(super) struct Program {
     pub(super) name: String,
     pub(super) text: String,
-    /// Records and choices, each after those that it needs.
+    /// The records and choices, ordered so that each comes after the types that it uses.
     pub(super) types: Vec<Type>,
-    /// Those that clients can call.
+    /// The methods that clients can call.
     pub(super) methods: Vec<Method>,
     pub(super) events: Vec<Event>,
-    /// The function that creates an object, and the arguments of `init`.
+    /// The name of the client's function that creates an object, and the arguments of `init`.
     pub(super) create: (String, Vec<Named>),
-    /// The member for the presence field, and the type of its values.
+    /// The client's member for the object's `Presence` field, if there is one, and the type of that
+    /// field's values.
     pub(super) presence: Option<Named>,
     pub(super) library: Library,
 }
 
 /// A declared event.
 pub(super) struct Event {
-    /// As the program emits it. It has only ASCII letters, digits and `_`, so it can stand between
-    /// quotes.
+    /// The event's name as the program emits it. It has only ASCII letters, digits and `_`, so it
+    /// is safe inside a string literal.
     pub(super) name: String,
-    /// The client's method that follows it: `on_posted`, or `onPosted`.
+    /// The name of the client's method that subscribes to the event, such as `on_posted` or
+    /// `onPosted`.
     pub(super) method: String,
     pub(super) text: String,
     pub(super) of: Type,
@@ -98,7 +105,8 @@ pub(super) fn program(of: &Description, rules: &Rules, library: Library) -> Prog
 struct Types<'a> {
     rules: &'a Rules,
     names: Names,
-    /// Each as it came and as it is now. Two modules of a program can have types of the same name.
+    /// Each declared type, in its original and its sanitised form. Lookups compare the whole
+    /// original type, because two modules of a program can have types of the same name.
     declared: Vec<(Type, Type)>,
 }
 
@@ -147,7 +155,7 @@ impl Types<'_> {
         clean
     }
 
-    /// Unnamed fields keep their numbers.
+    /// Sanitises one variant of a choice. Unnamed fields keep their numbers as names.
     fn case(&mut self, case: &Case, names: &mut Names) -> Case {
         let fields = match case.is_tuple() {
             true => case
@@ -167,7 +175,7 @@ impl Types<'_> {
     fn members(&mut self, members: &[Named], taken: &str) -> Vec<Named> {
         let types: Vec<_> = members.iter().map(|member| self.clean(&member.of)).collect();
         let mut names = Names::new(&format!("{} {taken}", self.rules.members));
-        // A parameter must not hide a type.
+        // Reserve the names of types too, because a parameter must not shadow a type.
         names.0.extend(self.names.0.iter().cloned());
         members
             .iter()
@@ -202,12 +210,13 @@ impl Names {
         Names(taken.split_whitespace().map(str::to_owned).collect())
     }
 
-    /// Takes the first name, or the second if that is taken.
+    /// Reserves and returns the first name, or the second if the first is taken.
     fn free_of(&mut self, [first, second]: [String; 2]) -> String {
         self.free(if self.0.contains(&first) { second } else { first })
     }
 
-    /// Takes the name. If it is taken, it gets a `_`, and then a number.
+    /// Reserves and returns a unique identifier for `name`. If the name is taken, this appends `_`,
+    /// and then a number.
     pub(super) fn free(&mut self, name: String) -> String {
         let mut name = identifier(&name);
         while !self.0.insert(name.clone()) {
@@ -217,17 +226,18 @@ impl Names {
     }
 }
 
-/// The name in the form in which compilers compare it, without what one of them refuses. It comes
-/// after the spelling, because a change of case can bring in a newer letter, or a sequence that is
-/// not normalised.
+/// Normalises a name to NFKC, the form in which compilers compare names, and drops characters that
+/// a compiler would refuse. This has to run after the case conversion, which can introduce a letter
+/// from a newer Unicode version or a sequence that is not normalised.
 fn identifier(name: &str) -> String {
     let name: String = name.chars().filter(|letter| letter.is_xid_continue()).nfkc().collect();
     if name.starts_with(char::is_xid_start) { name } else { format!("X{name}") }
 }
 
-/// The runs of letters and digits in a name. The first begins with a letter.
+/// Splits a name into runs of letters and digits. The first word always begins with a letter: `x`
+/// is prepended if necessary.
 fn words(name: &str) -> Vec<String> {
-    // Python reads `ｉｆ` as `if`.
+    // Normalise first, because Python reads `ｉｆ` as the keyword `if`.
     let name: String = name.trim_start_matches("r#").nfkc().collect();
     let words = name.split(|letter: char| letter == '_' || !letter.is_xid_continue());
     let mut words: Vec<_> = words.filter(|word| !word.is_empty()).map(str::to_owned).collect();
@@ -241,22 +251,22 @@ fn capital(word: String) -> String {
     word.chars().take(1).flat_map(char::to_uppercase).chain(word.chars().skip(1)).collect()
 }
 
-/// `set_name` as `SetName`.
+/// Converts `set_name` to `SetName`.
 fn pascal(name: &str) -> String {
     words(name).into_iter().map(capital).collect()
 }
 
-/// The name of a type: `Pair<u8, Post>` as `PairOfU8AndPost`.
+/// Converts the name of a type to an identifier: `Pair<u8, Post>` becomes `PairOfU8AndPost`.
 fn title(name: &str) -> String {
     pascal(&name.replace('<', " of ").replace(',', " and "))
 }
 
-/// `set_name` as `setName`.
+/// Converts `set_name` to `setName`.
 pub(super) fn camel(name: &str) -> String {
     words(name).into_iter().reduce(|all, word| all + &capital(word)).unwrap_or_default()
 }
 
-/// `SetName` as `set_name`.
+/// Converts `SetName` to `set_name`.
 pub(super) fn snake(name: &str) -> String {
     let mut all = String::new();
     for letter in words(name).join("_").chars() {
@@ -268,8 +278,8 @@ pub(super) fn snake(name: &str) -> String {
     all.to_lowercase()
 }
 
-/// The text with single spaces, and without the characters that control a terminal or the direction
-/// of writing.
+/// Collapses a text to one line with single spaces, and removes the characters that control a
+/// terminal or the direction of writing.
 fn line(text: &str) -> String {
     let is_gap = |letter: char| {
         letter.is_whitespace()
@@ -279,8 +289,9 @@ fn line(text: &str) -> String {
     text.split(is_gap).filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ")
 }
 
-/// Whether these are the fields of the SDK's `PageRange`. The libraries have that type, so that
-/// they can walk the pages of any program.
+/// Returns whether these are the fields of the SDK's `PageRange`. The client libraries define that
+/// type themselves, so that they can page through the results of any program. A generated client
+/// must then use the library's type.
 pub(super) fn is_page_range(fields: &[Named]) -> bool {
     matches!(fields, [after, until, Named { name, of: Type::Plain(Plain::U32) }]
         if is_cursor(after, "after") && is_cursor(until, "until") && name == "limit")

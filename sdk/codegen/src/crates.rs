@@ -1,8 +1,10 @@
-//! The copy of the Rust client, for projects without a registry.
+//! Produces a copy of the Rust client library, for projects that cannot fetch it from a package
+//! registry.
 //!
-//! `smt-client` verifies receipts with the node's own crates, so the copy has these in folders of
-//! its own. Their manifests inherit from this project's workspace. Those of the copy must stand
-//! alone, because the copy may become part of the user's workspace.
+//! `smt-client` verifies receipts with some of the node's own crates, so the copy includes those
+//! crates in subfolders. The original manifests inherit settings from this project's workspace. The
+//! copy's manifests must be self-contained, because the copy may become part of the user's
+//! workspace.
 
 use toml::{Table, Value};
 
@@ -16,7 +18,7 @@ const LICENCES: [(&str, &[u8]); 2] = [
 
 const WORKSPACE: &str = include_str!("../../../Cargo.toml");
 
-/// The copy lacks the libraries for its tests.
+/// Manifest settings that turn off tests, because the copy lacks their dependencies.
 const SETTINGS: &str = "[lib]\ntest = false\ndoctest = false\n";
 
 /// The path and content of each file of the copy. All are in the folder `smt-client`.
@@ -33,7 +35,8 @@ pub fn rust_library() -> Vec<(String, Vec<u8>)> {
     FILES.iter().chain(&LICENCES).map(copy).collect()
 }
 
-/// The manifest of the crate in `folder` of the copy, without inheritance, tests and benchmarks.
+/// Rewrites the manifest of the crate in `folder` of the copy, resolving workspace inheritance and
+/// dropping tests and benchmarks.
 fn standalone(manifest: &Table, workspace: &Table, folder: &str) -> String {
     let inherited = |section: &str| -> Table {
         let (own, common) = (table(manifest, section), table(workspace, section));
@@ -60,7 +63,8 @@ fn standalone(manifest: &Table, workspace: &Table, folder: &str) -> String {
     format!("{}\n{SETTINGS}", sections.join("\n"))
 }
 
-/// The workspace's value in place of `workspace = true`. A dependency can add features to it.
+/// Replaces `workspace = true` in `own` with the workspace's value, `common`. Features that a
+/// dependency adds are merged in.
 fn inherit(own: Value, common: Option<&Value>) -> Value {
     let Some(common) = common.filter(|_| own.get("workspace").is_some()) else { return own };
     let features =

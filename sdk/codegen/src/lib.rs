@@ -1,7 +1,10 @@
-//! Writes the client of an object from the description of its program.
+//! Generates a typed client for an object from the description of its program.
 //!
-//! Anybody can publish a description. So the languages never see one as it came: [`clean`] makes
-//! every name an identifier that is not taken, and every text one line.
+//! Anybody can publish a description, so the generators never see the original. [`clean`] first
+//! turns every name into an unused identifier, and every text into one line.
+//!
+//! Every generated enum has an extra variant for unknown values. So old clients keep working when a
+//! program adds a variant, and the program need not give its methods new ids.
 
 mod clean;
 mod crates;
@@ -27,16 +30,16 @@ pub enum Language {
     Rust,
 }
 
-/// The first line of each client ends with this.
+/// The text with which the first line of each generated client ends.
 pub const MARK: &str = "made by `smt-node object client`. Do not edit.";
 
 /// A generated file.
 pub struct Client {
-    /// Name of the type that has the methods.
+    /// The name of the client's type, which has the object's methods.
     pub name: String,
-    /// Name of the file.
+    /// The name of the file.
     pub file: String,
-    /// Its text.
+    /// The contents of the file.
     pub code: String,
 }
 
@@ -49,7 +52,8 @@ pub fn generate(language: Language, description: &Description, library: Library)
         Language::Rust => (&rust::RULES, rust::write, "//"),
     };
     let program = clean::program(description, rules, library);
-    // Without the ending, a program could name its client `json.py` or `build.rs`.
+    // Append `_client` to the file's name. A program could otherwise choose a name such as
+    // `json.py` or `build.rs`, which Python or cargo would run.
     let module = clean::Names::new("smt").free(clean::snake(&program.name)) + "_client";
     let file = match language {
         Language::Typescript => format!("{}.ts", program.name),

@@ -1,8 +1,8 @@
-//! The choice between the package and a copy of it.
+//! Whether a generated client imports the package `smt-client` or a local copy of it.
 
 use clap::ValueEnum;
 
-/// Where a client finds the library that it stands on.
+/// Where a generated client finds the library that it uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Library {
     /// The package smt-client, which the project depends on

@@ -1,4 +1,7 @@
-//! Clients in Python. They stand on `sdk/python`.
+//! Generates Python clients, which build on the library in `sdk/python`.
+//!
+//! A *form* is the library's codec for a type, such as `t.list(t.u32)`. It converts values to bytes
+//! and back.
 
 use crate::clean::{Event, Names, Program, Rules, are_words, each, is_page_range, snake};
 use smt_ledger::objects::{Case, Method, MethodKind, Named, Plain, Type};
@@ -7,7 +10,8 @@ pub(super) const RULES: Rules = Rules {
     spell: snake,
     types: "Address Answer Dict False List Literal None Set SharedObject True Tuple",
     cases: "",
-    // Every class has `mro`, which a dataclass would take for the field's default.
+    // `mro` is reserved because every class has that attribute, and a dataclass would mistake it
+    // for the field's default.
     members: "and as assert async await bool break bytes class continue def del elif else except \
               finally float for from global if import in int is lambda mro nonlocal not or pass \
               raise return self smt_client str try while with yield",
@@ -18,8 +22,9 @@ pub(super) const RULES: Rules = Rules {
     takes_any_key: false,
 };
 
-/// With `List` and `Tuple`, a method can have the name `list`. The library's other names are
-/// qualified, so a record can be an `Event`.
+/// The imports of a generated client. It uses `List` and `Tuple` instead of the built-ins, so that
+/// a method can be called `list`. It qualifies the library's other names, so that a record can be
+/// called `Event`.
 const IMPORTS: &str = "from __future__ import annotations
 
 from dataclasses import dataclass
@@ -29,18 +34,19 @@ import smt_client
 from smt_client import Address, Answer, SharedObject, t
 ";
 
-/// For a payable method: the library's function, the further options, and how they are passed on.
+/// The code fragments for a payable method: the library function to call, the extra keyword
+/// parameters, and the arguments that pass them on.
 const PAYING: (&str, &str, &str) = (
     "change_paying",
     "pay: int = 0, idempotency_key: str | None = None, idempotency_period: float | None = None, ",
     "pay=pay, idempotency_key=idempotency_key, idempotency_period=idempotency_period, ",
 );
 
-/// The words in which the blocking class and the one for asyncio differ.
+/// The code fragments in which the blocking class differs from the asyncio class.
 struct Manner {
     base: &'static str,
     answer: &'static str,
-    /// What the names of the library's other classes begin with.
+    /// The prefix of the names of the library's other classes.
     library: &'static str,
     def: &'static str,
     wait: &'static str,
@@ -57,12 +63,15 @@ const ASYNCIO: Manner = Manner {
     wait: "await ",
 };
 
-/// The code is the same for the package and for a copy: Python finds either as `smt_client`.
+/// Generates the client's source. It is the same for the package and for a copy of the library,
+/// because Python imports either as `smt_client`.
 pub(super) fn write(
     Program { name, text, types, methods, events, create, presence, .. }: &Program,
 ) -> String {
     let class = |name: &str, manner: &Manner| {
-        // These come first, because a method could hide their decorators.
+        // The constructor and the presence property must come first in the class. One of the
+        // program's methods could be called `classmethod` or `property`, and would shadow that
+        // decorator for everything after it.
         let first = constructor(name, create, manner)
             + &each(presence, "", |of| presence_field(of, manner));
         let members = first
@@ -122,7 +131,8 @@ fn parameters(arguments: &[Named]) -> String {
     each(arguments, "", |Named { name, of }| format!(", {name}: {}", shown(of)))
 }
 
-/// The form of the arguments, and their list.
+/// Returns two Python expressions: the codec for the tuple of arguments, and the list of their
+/// values.
 fn values(arguments: &[Named]) -> String {
     let forms = each(arguments, ", ", |argument| form(&argument.of));
     format!("t.tuple({forms}), [{}]", each(arguments, ", ", |argument| argument.name.clone()))
@@ -166,7 +176,9 @@ fn dataclass(name: &str, fields: &[Named]) -> String {
     format!("\n\n@dataclass\nclass {name}:\n{}", block(fields))
 }
 
-/// A class for each variant, their union, and its form. No other name begins with `_`.
+/// Declares an enum whose variants have fields. This generates a class for each variant, the union
+/// of these classes, and the union's codec. The codec's name begins with `_`, so it cannot collide
+/// with any other name.
 fn variants(choice: &str, cases: &[Case], names: &mut Names) -> String {
     let class = |case: &Case| (names.free(format!("{choice}{}", case.name)), attributes(case));
     let classes: Vec<_> = cases.iter().map(class).collect();
@@ -184,7 +196,8 @@ fn variants(choice: &str, cases: &[Case], names: &mut Names) -> String {
     )
 }
 
-/// Unnamed fields are called `value`, `value1`, `value2` and so on.
+/// Returns the attributes of a variant's class. Unnamed fields are called `value`, `value1`,
+/// `value2` and so on.
 fn attributes(case: &Case) -> Vec<Named> {
     let named = |Named { name, of }: &Named| Named {
         name: format!("value{}", name.trim_start_matches('0')),
@@ -211,7 +224,7 @@ fn shown(of: &Type) -> String {
     }
 }
 
-/// What turns the type's values into bytes and back.
+/// Returns the expression for the type's codec, which converts its values to bytes and back.
 fn form(of: &Type) -> String {
     match of {
         Type::Plain(word) => format!("t.{word}"),
@@ -243,7 +256,8 @@ fn subscript(items: String) -> String {
     if items.is_empty() { "()".into() } else { items }
 }
 
-/// doctest runs a text that begins with `>>>`.
+/// Formats `text` as a docstring. A leading `>>>` is removed, because doctest would run the text as
+/// code.
 fn comment(text: &str, indent: &str) -> String {
     let text = text.trim_start_matches(['>', ' ']).replace('\\', "\\\\").replace('"', "\\\"");
     if text.is_empty() { text } else { format!("{indent}\"\"\"{text}\"\"\"\n") }

@@ -1,4 +1,4 @@
-//! Clients in Rust. They stand on `sdk/rust`.
+//! Generates Rust clients, which build on the library in `sdk/rust`.
 
 use crate::clean::{
     Event, Names, Program, Rules, are_words, each, is_page_range, page_item, snake,
@@ -13,7 +13,7 @@ pub(super) const RULES: Rules = Rules {
               extern false final fn for gen if impl in let loop macro match mod move mut override \
               priv pub ref return self static struct super trait true try type typeof unsafe \
               unsized use virtual where while yield",
-    // A method of the program would hide these.
+    // These names are reserved, because a method of the program would shadow the client's own.
     methods: "ask change change_paying clone deref into new object_address operations simulate \
               to_owned with_timeout",
     parameters: "",
@@ -21,9 +21,9 @@ pub(super) const RULES: Rules = Rules {
     takes_any_key: false,
 };
 
-/// The asynchronous client, or the blocking one.
+/// The flavour of client to generate: asynchronous or blocking.
 struct Form {
-    /// The module of the library that it stands on.
+    /// The path of the library module that this flavour uses.
     library: &'static str,
     is_async: bool,
 }
@@ -129,7 +129,8 @@ fn constructor(
     )
 }
 
-/// The parameters, and the values that are passed on.
+/// Returns the parameter list of a generated method, and the expressions that pass the arguments to
+/// the library.
 fn passed(arguments: &[Named]) -> (String, String) {
     let pass = |Named { name, of }: &Named| match of {
         Type::Plain(Plain::String) => (format!(", {name}: &str"), format!("&{name}.to_owned()")),
@@ -192,7 +193,8 @@ fn declare(of: &Type) -> String {
     format!("\nsmt_client::data! {{\n    {word} {of} {{\n{lines}    }}\n}}\n")
 }
 
-/// The macro needs a name for an unnamed field too.
+/// Writes one variant for the `data!` macro. The macro needs names even for unnamed fields, so
+/// these are called `_0`, `_1` and so on.
 fn variant(case: &Case) -> String {
     let fields = |start| {
         each(&case.fields, ", ", |Named { name, of }| format!("{start}{name}: {}", shown(of)))
@@ -226,8 +228,9 @@ fn shown(of: &Type) -> String {
     }
 }
 
-/// One line with single spaces cannot hold code that `cargo test` would run. rustdoc would pass
-/// HTML on.
+/// Formats untrusted `text` as a doc comment. The text is a single line with single spaces, so it
+/// cannot contain a doctest that `cargo test` would run. `<` is escaped, because rustdoc passes
+/// HTML through.
 fn comment(text: &str, indent: &str) -> String {
     if text.is_empty() {
         String::new()

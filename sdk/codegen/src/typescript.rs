@@ -1,5 +1,8 @@
-//! Clients in TypeScript. They stand on the package `smt-client` in `sdk/typescript`, or on its
-//! copy.
+//! Generates TypeScript clients, which build on the package `smt-client` in `sdk/typescript`, or on
+//! a copy of it.
+//!
+//! A *form* is the library's codec for a type, such as `t.list(t.u32)`. It converts values to bytes
+//! and back.
 
 use crate::clean::{Event, Program, Rules, are_words, camel, each};
 use crate::library::Library;
@@ -11,7 +14,7 @@ pub(super) const RULES: Rules = Rules {
             Presence Promise Set SharedObject Signer Stream Uint8Array WaitOptions",
     cases: "",
     members: "",
-    // JavaScript calls the last five by itself.
+    // The last five names are reserved because JavaScript calls such methods implicitly.
     methods: "ask change changePaying constructor events objectAddress operations proofOf \
               simulate simulateChange then toJSON toLocaleString toString valueOf",
     parameters: "arguments await break case catch class const continue debugger default delete do \
@@ -30,7 +33,7 @@ pub(super) fn write(
     let first: Vec<_> =
         presence.iter().map(presence_field).chain([constructor(name, create)]).collect();
     let code = first.concat() + &each(methods, "", body) + &each(events, "", follow) + &types;
-    // Strict projects refuse imports that nothing needs.
+    // Import only what the code uses, because strict projects refuse unused imports.
     let imports = [
         ("type Address", code.contains("t.address")),
         ("type Answer", methods.iter().any(|method| method.kind == MethodKind::Getter)),
@@ -93,7 +96,7 @@ fn parameters(arguments: &[Named], options: &str) -> String {
         + options
 }
 
-/// The form of the arguments, and their array.
+/// Returns two expressions: the codec for the tuple of arguments, and the array of their values.
 fn values(arguments: &[Named]) -> String {
     let forms = each(arguments, ", ", |argument| form(&argument.of));
     format!("t.tuple({forms}), [{}]", each(arguments, ", ", |argument| argument.name.clone()))
@@ -145,7 +148,8 @@ fn variant(case: &Case) -> String {
     format!("  | {{ tag: \"{}\"{value} }}\n", case.name)
 }
 
-/// The types or the forms of a variant's fields: an array if they are unnamed, or else an object.
+/// Writes a variant's fields as an array if they are unnamed, or else as an object. `write`
+/// produces either the type or the codec of each field.
 fn fields(case: &Case, write: fn(&Type) -> String) -> String {
     match case.is_tuple() {
         true => format!("[{}]", each(&case.fields, ", ", |field| write(&field.of))),
@@ -174,7 +178,7 @@ fn shown(of: &Type) -> String {
     }
 }
 
-/// What turns the type's values into bytes and back.
+/// Returns the expression for the type's codec, which converts its values to bytes and back.
 fn form(of: &Type) -> String {
     match of {
         Type::Plain(word) => format!("t.{word}"),
@@ -191,7 +195,8 @@ fn form(of: &Type) -> String {
     }
 }
 
-/// Compilers and bundlers obey words with `@` in comments.
+/// Formats untrusted `text` as a doc comment. `@` is escaped, because compilers and bundlers obey
+/// `@` directives in comments.
 fn comment(text: &str, indent: &str) -> String {
     let text = text.replace("*/", "* /").replace('@', "&#64;");
     if text.is_empty() { text } else { format!("{indent}/** {text} */\n") }

@@ -1,5 +1,5 @@
-//! The memory of a module. An instance lives for one call, so memory is never freed: this saves
-//! code and fuel.
+//! The bump allocator of a module. An instance lives for only one call, so memory is never freed,
+//! which saves code and fuel.
 
 use core::alloc::{GlobalAlloc, Layout};
 use core::arch::wasm32::{memory_grow, memory_size};
@@ -13,7 +13,7 @@ unsafe extern "C" {
 }
 
 struct Allocator {
-    /// The first free byte; 0 before the first use.
+    /// The address of the first free byte, or 0 before the first allocation.
     free: Cell<usize>,
 }
 
@@ -36,7 +36,7 @@ unsafe impl GlobalAlloc for Allocator {
 
     unsafe fn dealloc(&self, _: *mut u8, _: Layout) {}
 
-    /// The newest block grows in place.
+    /// Grows the most recent block in place, and copies any other block.
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, size: usize) -> *mut u8 {
         if block as usize + layout.size() == self.free.get() {
             self.take_until((block as usize).saturating_add(size));
@@ -52,7 +52,8 @@ unsafe impl GlobalAlloc for Allocator {
 }
 
 impl Allocator {
-    /// Ends the call if the host gives no more memory.
+    /// Marks the memory up to `end` as used, growing it if necessary. Aborts the call if the host
+    /// grants no more memory.
     fn take_until(&self, end: usize) {
         let missing = end.div_ceil(PAGE).saturating_sub(memory_size::<0>());
         if missing > 0 && memory_grow::<0>(missing) == usize::MAX {

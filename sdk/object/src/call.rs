@@ -10,7 +10,7 @@ use crate::description::Type;
 /// The SDK itself uses the kinds `unknown_method` and `invalid_arguments`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refusal {
-    /// A word by which clients tell refusals apart.
+    /// A short identifier by which clients tell refusals apart.
     pub kind: String,
     /// An explanation for people.
     pub text: String,
@@ -20,7 +20,7 @@ pub struct Refusal {
 pub type Result<T, E = Refusal> = core::result::Result<T, E>;
 
 impl Refusal {
-    /// See [`ensure!`](crate::ensure) for the usual case.
+    /// Creates a refusal. [`ensure!`](crate::ensure) is shorter in the usual case.
     pub fn new(kind: &str, text: impl Display) -> Self {
         Refusal { kind: kind.to_owned(), text: text.to_string() }
     }
@@ -43,9 +43,9 @@ impl From<Malformed> for Refusal {
 pub trait Answer {
     /// The answer's type in the program's description.
     const TYPE: &'static Type;
-    /// The answer's bytes.
+    /// Encodes the answer, or returns the refusal.
     fn into_bytes(self) -> Result<Vec<u8>>;
-    /// `None` for a refusal.
+    /// Returns the answer's value, or `None` for a refusal.
     fn value(&self) -> Option<&impl Data>;
 }
 

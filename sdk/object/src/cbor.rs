@@ -1,39 +1,43 @@
-//! The byte form of values: a part of CBOR (RFC 8949) in which a value has one form. Lengths are
-//! shortest and known in advance, floats take 8 bytes, and there are no tags.
+//! The encoding of values: a subset of CBOR (RFC 8949) in which each value has exactly one
+//! encoding. Lengths are definite and use the shortest form, floats take 8 bytes, and there are no
+//! tags.
 //!
-//! The engine charges for the whole body of a function or loop, also for branches that are not
-//! taken. So rare cases have functions of their own, which are never inlined.
+//! A value starts with a *head*, which holds its major type and a number. The number is the value
+//! of an integer, or the length of a string or an array.
+//!
+//! The engine charges fuel for the whole body of a function or loop, including branches that are
+//! not taken. Rare cases therefore have functions of their own, which are never inlined.
 
 /// The bytes are not a value of the wanted type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Malformed;
 
-/// Major types: the first three bits of a value.
+/// The major type of an unsigned integer. A major type is the first three bits of a value.
 pub const UNSIGNED: u8 = 0;
-/// A negative number n is written as −1 − n.
+/// The major type of a negative integer n, which is written as −1 − n.
 pub const NEGATIVE: u8 = 1;
-/// A string of bytes.
+/// The major type of a byte string.
 pub const BYTES: u8 = 2;
-/// A string in UTF-8.
+/// The major type of a UTF-8 string.
 pub const TEXT: u8 = 3;
-/// An array of values.
+/// The major type of an array.
 pub const ARRAY: u8 = 4;
 
-/// First bytes of the values that have no major type of their own.
+/// The byte that encodes `false`.
 pub const FALSE: u8 = 0xf4;
-/// See [`FALSE`].
+/// The byte that encodes `true`.
 pub const TRUE: u8 = 0xf5;
-/// See [`FALSE`].
+/// The byte that encodes null.
 pub const NULL: u8 = 0xf6;
-/// See [`FALSE`]. The 8 bytes of the number follow.
+/// The first byte of a float. The 8 bytes of the number follow.
 pub const FLOAT: u8 = 0xfb;
 
-/// Bytes that are being written.
+/// An encoder that appends values to a buffer.
 #[derive(Debug, Default)]
 pub struct Writer(pub Vec<u8>);
 
 impl Writer {
-    /// A major type and its number: the value of an integer, or the length of all others.
+    /// Writes a head. `number` is the value of an integer, or the length of a string or an array.
     pub fn head(&mut self, major: u8, number: u64) {
         if number < 24 {
             self.put(&[major << 5 | number as u8])
@@ -52,7 +56,7 @@ impl Writer {
         }
     }
 
-    /// Appends a byte, and the last `LEN` bytes of a number.
+    /// Appends the byte `first`, then the low `LEN` bytes of `number` in big-endian order.
     #[inline(never)]
     pub(crate) fn put_number<const LEN: usize>(&mut self, first: u8, number: u64) {
         let byte = |place: u32| (number >> (8 * place)) as u8;
@@ -69,8 +73,8 @@ impl Writer {
         if self.0.capacity().wrapping_sub(len) < bytes.len() {
             self.grow(bytes.len());
         }
-        // SAFETY: the vector has room for the bytes, and they cannot lie in it while it is
-        // borrowed.
+        // SAFETY: the vector has enough spare capacity for `bytes`. The two cannot overlap, because
+        // the vector is borrowed mutably.
         unsafe {
             self.0.as_mut_ptr().add(len).copy_from_nonoverlapping(bytes.as_ptr(), bytes.len());
             self.0.set_len(len.wrapping_add(bytes.len()));
@@ -82,23 +86,23 @@ impl Writer {
         self.0.reserve(more);
     }
 
-    /// An integer that is not negative.
+    /// Writes an unsigned integer.
     pub fn unsigned(&mut self, number: u64) {
         self.head(UNSIGNED, number);
     }
 
-    /// An integer that may be negative.
+    /// Writes a signed integer.
     pub fn signed(&mut self, number: i64) {
         let (major, number) = if number < 0 { (NEGATIVE, !number) } else { (UNSIGNED, number) };
         self.head(major, number as u64);
     }
 
-    /// The head of an array. Its values follow.
+    /// Writes the head of an array. The caller then writes its `len` values.
     pub fn array(&mut self, len: usize) {
         self.head(ARRAY, len as u64);
     }
 
-    /// The start of an enum's variant. Its fields follow.
+    /// Writes the start of an enum's variant. The caller then writes its fields.
     #[inline]
     pub fn variant(&mut self, number: u32, fields: usize) {
         if fields > 0 {
@@ -107,24 +111,24 @@ impl Writer {
         self.unsigned(number.into());
     }
 
-    /// A string: `major` is [`BYTES`] or [`TEXT`].
+    /// Writes a string. `major` is [`BYTES`] or [`TEXT`].
     pub fn string(&mut self, major: u8, bytes: &[u8]) {
         self.head(major, bytes.len() as u64);
         self.put(bytes);
     }
 }
 
-/// Bytes that have not been read yet.
+/// A decoder that holds the bytes that have not been read yet.
 #[derive(Debug)]
 pub struct Reader<'a>(pub &'a [u8]);
 
 impl<'a> Reader<'a> {
-    /// The next byte, which stays.
+    /// Returns the next byte without consuming it.
     pub fn peek(&self) -> Option<u8> {
         self.0.first().copied()
     }
 
-    /// The next bytes.
+    /// Consumes the next `len` bytes.
     #[inline(always)]
     pub fn take(&mut self, len: usize) -> Result<&'a [u8], Malformed> {
         let (taken, rest) = self.0.split_at_checked(len).ok_or(Malformed)?;
@@ -132,7 +136,7 @@ impl<'a> Reader<'a> {
         Ok(taken)
     }
 
-    /// The next bytes, if their number is known in advance.
+    /// Consumes the next `LEN` bytes, where the length is known at compile time.
     #[inline(always)]
     pub(crate) fn chunk<const LEN: usize>(&mut self) -> Result<&'a [u8; LEN], Malformed> {
         let (taken, rest) = self.0.split_first_chunk().ok_or(Malformed)?;
@@ -140,17 +144,18 @@ impl<'a> Reader<'a> {
         Ok(taken)
     }
 
-    /// A major type and its number.
+    /// Reads a head, and returns its major type and its number.
     #[inline]
     pub fn head(&mut self) -> Result<(u8, u64), Malformed> {
         let major = self.peek().ok_or(Malformed)? >> 5;
         Ok((major, self.number(major)?))
     }
 
-    /// The number of a value of this major type.
+    /// Reads a head and returns its number. Fails unless the head has the major type `major`.
     #[inline(never)]
     pub fn number(&mut self, major: u8) -> Result<u64, Malformed> {
-        // With another major type, this is 32 or more.
+        // The XOR clears the top three bits if the byte has the expected major type. If it has
+        // another type, the result is at least 32, and `long_number` refuses that.
         let short = self.chunk::<1>()?[0] ^ major << 5;
         if short < 24 { Ok(short.into()) } else { self.long_number(short) }
     }
@@ -164,12 +169,12 @@ impl<'a> Reader<'a> {
         if number < least { Err(Malformed) } else { Ok(number) }
     }
 
-    /// An integer that is not negative.
+    /// Reads an unsigned integer.
     pub fn unsigned(&mut self) -> Result<u64, Malformed> {
         self.number(UNSIGNED)
     }
 
-    /// An integer that may be negative.
+    /// Reads a signed integer.
     pub fn signed(&mut self) -> Result<i64, Malformed> {
         let (major, number) = self.head()?;
         let number = i64::try_from(number).map_err(|_| Malformed)?;
@@ -180,25 +185,25 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// The length of an array, whose values follow.
+    /// Reads the head of an array, and returns its length.
     #[inline(always)]
     pub fn array(&mut self) -> Result<usize, Malformed> {
         self.number(ARRAY)?.try_into().map_err(|_| Malformed)
     }
 
-    /// The length of an array that has at most this many values.
+    /// Reads the head of an array with at most `most` values, and returns its length.
     #[doc(hidden)]
     pub fn record(&mut self, most: usize) -> Result<usize, Malformed> {
         let len = self.array()?;
         if len <= most { Ok(len) } else { Err(Malformed) }
     }
 
-    /// The head of an array that has exactly this many values.
+    /// Reads the head of an array with exactly `len` values.
     pub fn tuple(&mut self, len: usize) -> Result<(), Malformed> {
         if self.array()? == len { Ok(()) } else { Err(Malformed) }
     }
 
-    /// The number of an enum's variant, and how many of its fields follow.
+    /// Reads the start of an enum's variant. Returns its number, and how many fields follow.
     pub fn variant(&mut self) -> Result<(u32, usize), Malformed> {
         let (number, fields) = match self.head()? {
             (UNSIGNED, number) => (number, 0),
@@ -213,13 +218,13 @@ impl<'a> Reader<'a> {
         if self.0.is_empty() { Ok(()) } else { Err(Malformed) }
     }
 
-    /// A string: `major` is [`BYTES`] or [`TEXT`].
+    /// Reads a string. `major` is [`BYTES`] or [`TEXT`].
     pub fn string(&mut self, major: u8) -> Result<&'a [u8], Malformed> {
         let len = self.number(major)?.try_into().map_err(|_| Malformed)?;
         self.take(len)
     }
 
-    /// A text.
+    /// Reads a UTF-8 string.
     pub fn text(&mut self) -> Result<&'a str, Malformed> {
         crate::utf8::text(self.string(TEXT)?).ok_or(Malformed)
     }

@@ -1,16 +1,22 @@
-//! What a method can ask about its call. The answers are the same on every replica.
+//! Information about the current call, such as its caller and its time. It is the same on every
+//! replica.
 
 use crate::data::{Address, Data};
 use crate::host;
 
-/// The account that signed the operation or paid, or the object that called or sent the message. In
-/// a scheduled call it is the object itself. In a getter it is the key that the client has logged
-/// in with. Without a login, the call ends with `login_required`.
+/// Returns who caused the current call:
+///
+/// - For an operation or a payment, it is the account that signed it.
+/// - For a call or a message from another object, it is that object.
+/// - In a scheduled call, it is this object itself.
+/// - In a getter, it is the key that the client has logged in with. If the client has not logged
+///   in, the call ends with `login_required`.
 pub fn caller() -> Address {
     Address(host::caller())
 }
 
-/// The account that created the object, or that owns the object that did.
+/// The account that owns the object. This is the account that created it or, if another object
+/// created it, that object's owner.
 pub fn owner() -> Address {
     Address(host::owner())
 }
@@ -20,7 +26,7 @@ pub fn object() -> Address {
     Address(host::object())
 }
 
-/// When the operation was put in order, in milliseconds since 1970. It never goes back.
+/// The time at which the operation was ordered, in milliseconds since 1970. It never decreases.
 pub fn now() -> u64 {
     host::time()
 }
@@ -28,14 +34,16 @@ pub fn now() -> u64 {
 /// The latest time at which this operation could have run before it expired, in milliseconds
 /// since 1970. In any other call it is [`now`].
 ///
-/// A guest's call that checks `now()` can pass a gateway's trial and then fail at the object's
-/// cost. One that checks this cannot.
+/// Use it to check time limits in calls by guests, whose fees the object pays. The gateway first
+/// runs such a call as a trial, and drops it if it fails. A call that checks `now()` can pass the
+/// trial and then fail when it really runs a little later, at the object's cost. The deadline is
+/// the same in both runs, so a check of the deadline gives the same result.
 pub fn deadline() -> u64 {
     host::deadline()
 }
 
-/// The number of the operation in the order of its shard. Later operations have larger numbers, and
-/// no two have the same.
+/// The operation's position in its shard's order. Later operations have larger numbers, and no two
+/// share a number.
 pub fn ordinal() -> u64 {
     host::ordinal()
 }
@@ -46,8 +54,8 @@ pub fn program() -> [u8; 32] {
     host::program()
 }
 
-/// 32 bytes that differ in every call. They are no secret: see [`random`](mod@crate::random), which
-/// is based on them.
+/// Returns 32 bytes that differ in every call. They are not secret: see
+/// [`random`](mod@crate::random), which is based on them.
 ///
 /// # Panics
 /// In a getter that a client calls, because only an operation has a seed.
@@ -58,8 +66,8 @@ pub fn seed() -> [u8; 32] {
     seed
 }
 
-/// How much more this call may do. An instruction costs about 1, reading an entry 2,000 and writing
-/// one 5,000.
+/// The fuel that this call has left. An instruction costs about 1, reading an entry 2,000 and
+/// writing one 5,000.
 pub fn fuel_left() -> u64 {
     host::fuel()
 }

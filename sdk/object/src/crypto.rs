@@ -1,5 +1,5 @@
-//! SHA-256, and the verification of signatures that were made outside the network: by a passkey, a
-//! device or another service.
+//! SHA-256, and the verification of signatures that were made outside the network, for example by a
+//! passkey, a device or another service.
 //!
 //! ```
 //! use smt_object::*;

@@ -1,4 +1,4 @@
-//! Types of arguments, answers and stored values. All have one byte form, [`crate::cbor`].
+//! The types of arguments, answers and stored values. All use the same encoding, [`crate::cbor`].
 
 mod containers;
 mod numbers;
@@ -9,10 +9,12 @@ pub use crate::cbor::Malformed;
 use crate::cbor::{self, Reader, Writer};
 use crate::description::Type;
 
-/// A list gets room for at most this many items at first, whatever length it claims.
+/// The most items for which decoding a list reserves memory up front, whatever length the input
+/// claims.
 const RESERVED_ITEMS_MAX: usize = 1024;
 
-/// The room that a value's bytes get at first. Growing costs more fuel than writing a small value.
+/// The initial capacity of the buffer for encoding a value, in bytes. Growing the buffer costs more
+/// fuel than writing a small value.
 const RESERVED_BYTES: usize = 64;
 
 /// A string of bytes. It is copied as a whole, so it costs no more than a text.
@@ -20,13 +22,14 @@ pub type Bytes = Vec<u8>;
 
 /// A value that can be an argument, an answer, or stored.
 ///
-/// These types are: integers, floats, `bool`, `char`, `String`, [`Bytes`], [`Address`], `Option`,
-/// `Box`, `Vec`, `VecDeque`, arrays, `BTreeMap`, `BTreeSet`, tuples of up to 12 parts, and your own
-/// structs and enums with `#[derive(Data)]`.
+/// The trait is implemented for integers, floats, `bool`, `char`, `String`, [`Bytes`], [`Address`],
+/// `Option`, `Box`, `Vec`, `VecDeque`, arrays, `BTreeMap`, `BTreeSet`, tuples of up to 12 parts,
+/// and your own structs and enums with `#[derive(Data)]`.
 ///
-/// A struct is written as the array of its fields, and a newtype as its only field. A variant is
-/// its place in the enum, or an array of its place and its fields. New variants can be added at the
-/// end. So can new fields if they are `Option`s; in older bytes they are `None`.
+/// A struct is encoded as the array of its fields, and a newtype as its only field. A variant is
+/// encoded as its position in the enum, or as an array of its position and its fields. You can add
+/// new variants at the end. You can also add new fields at the end if they are `Option`s, which
+/// decode as `None` from older bytes.
 ///
 /// A type cannot contain itself:
 ///
@@ -48,7 +51,7 @@ pub trait Data: Sized {
     /// The type in the program's description.
     const TYPE: &'static Type;
 
-    /// Whether vectors and arrays of this type are strings of bytes.
+    /// Whether vectors and arrays of this type are encoded as byte strings.
     #[doc(hidden)]
     const IS_BYTE: bool = false;
 
@@ -58,7 +61,9 @@ pub trait Data: Sized {
     /// Reads the next value. Fails if it has another type.
     fn read(from: &mut Reader) -> Result<Self, Malformed>;
 
-    /// Reads a field. One that is not written, because it was added later, must be an option.
+    /// Reads a field of a struct. `is_written` tells whether the input contains the field. The
+    /// input lacks it if the field was added to the type after the input was written. Such a field
+    /// must be an `Option`, and is read as `None`.
     #[doc(hidden)]
     #[inline(always)]
     fn read_if(is_written: bool, from: &mut Reader) -> Result<Self, Malformed> {
@@ -83,14 +88,14 @@ pub trait Data: Sized {
         read_array(from)
     }
 
-    /// The value's bytes.
+    /// Encodes the value.
     fn to_bytes(&self) -> Vec<u8> {
         let mut writer = Writer(Vec::with_capacity(RESERVED_BYTES));
         self.write(&mut writer);
         writer.0
     }
 
-    /// The value with exactly these bytes.
+    /// Decodes a value. Fails if any bytes are left over.
     fn from_bytes(bytes: &[u8]) -> Result<Self, Malformed> {
         let mut reader = Reader(bytes);
         let value = Self::read(&mut reader)?;
@@ -113,8 +118,8 @@ fn read_array<T: Data>(from: &mut Reader) -> Result<Vec<T>, Malformed> {
     Ok(items)
 }
 
-/// The address of an account or an object. Its text is 64 hex digits, so no two addresses have the
-/// same.
+/// The address of an account or an object. It is displayed as 64 hex digits, so no two addresses
+/// look the same.
 ///
 /// A program does not know its network's prefix. To give people the form `smt1…`, store and return
 /// the `Address` itself: clients and the command line add the prefix.
@@ -129,13 +134,14 @@ impl Address {
         hex(&self.0[..4])
     }
 
-    /// Whether it belongs to an object and not to a key. An object that calls yours can see the
-    /// answer and then undo the call.
+    /// Whether the address belongs to an object rather than to a key. Note that an object that
+    /// calls yours can see the answer and then undo the call.
     pub fn is_object(&self) -> bool {
         *self == Address::of_object(self.0)
     }
 
-    /// The first half of a hash, and its complement.
+    /// Builds an object's address: the first half of `hash`, followed by the bitwise complement of
+    /// that half.
     pub(crate) fn of_object(hash: [u8; 32]) -> Address {
         Address(core::array::from_fn(|at| if at < 16 { hash[at] } else { !hash[at % 16] }))
     }
@@ -147,7 +153,7 @@ impl fmt::Display for Address {
     }
 }
 
-/// By hand, because `{:02x}` takes several times the fuel.
+/// Formats bytes as hex by hand, because `{:02x}` takes several times the fuel.
 fn hex(bytes: &[u8]) -> String {
     let digit = |half: u8| char::from(b"0123456789abcdef"[usize::from(half)]);
     bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]).collect()
@@ -203,7 +209,7 @@ impl Data for char {
     }
 }
 
-/// The head of a string of 32 bytes.
+/// The CBOR head of a string of 32 bytes.
 const ADDRESS_HEAD: [u8; 2] = [cbor::BYTES << 5 | 24, 32];
 
 impl Data for Address {

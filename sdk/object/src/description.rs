@@ -1,5 +1,6 @@
-//! The description of a program: JSON in the section `smt.object` of its module. It is written
-//! while the program is compiled, so it adds no code, and tools read it without running anything.
+//! The description of a program: its state, methods and events, as JSON in the section `smt.object`
+//! of its module. The JSON is built by `const` code at compile time, so it adds no code to the
+//! module, and tools can read it without running anything.
 
 /// The type of a value.
 #[derive(Debug)]
@@ -67,7 +68,8 @@ pub enum Kind {
     List(&'static Type),
     Table(Keys, &'static Type),
     Presence(&'static Type),
-    /// Not at all: the description lists it among the events.
+    /// An event, which is not stored. The description lists it among the events instead of the
+    /// state.
     Event(&'static Type),
 }
 
@@ -76,26 +78,26 @@ pub enum Kind {
 pub struct Keys {
     /// The type of the key.
     pub key: &'static Type,
-    /// The fields of a row that form it. None in a map.
+    /// The fields of a row that form the key. The list is empty for a map.
     pub fields: &'static [&'static str],
     /// Whether the table numbers its rows itself.
     pub is_auto: bool,
-    /// Its indexes.
+    /// The table's indexes.
     pub indexes: &'static [Index],
 }
 
 /// An index of a table.
 #[derive(Debug)]
 pub struct Index {
-    /// Its name.
+    /// The index's name.
     pub name: &'static str,
     /// The fields by which it orders the rows.
     pub fields: &'static [&'static str],
-    /// Their type.
+    /// The type of the index's key, which consists of the indexed fields.
     pub key: &'static Type,
-    /// Whether no two rows may agree in them.
+    /// Whether two rows are forbidden to have the same values in the indexed fields.
     pub is_unique: bool,
-    /// Whether they include the whole key of the row.
+    /// Whether the indexed fields include all fields of the row's key.
     pub includes_key: bool,
 }
 
@@ -104,7 +106,7 @@ pub struct Index {
 #[expect(missing_docs, reason = "the names explain them")]
 pub struct Field {
     pub name: &'static str,
-    /// The doc comment. The description has it only for events.
+    /// The field's doc comment. The description includes it only for events.
     pub text: &'static str,
     pub kind: Kind,
 }
@@ -150,10 +152,10 @@ pub struct Method {
     pub returns: &'static Type,
 }
 
-/// Most bytes of a description.
+/// The maximum size of a description, in bytes.
 pub const DESCRIPTION_BYTES_MAX: usize = 32 * 1024;
 
-/// A text that grows while the compiler runs, where there is no `String`.
+/// A text buffer of fixed capacity for `const` code, which cannot use `String`.
 #[derive(Debug)]
 #[doc(hidden)]
 pub struct Text {
@@ -161,13 +163,13 @@ pub struct Text {
     pub len: usize,
 }
 
-/// The first bytes of a text, which are all.
+/// Copies the contents of `text` into an array of exactly its length, `LEN`.
 #[doc(hidden)]
 pub const fn exact<const LEN: usize>(text: &Text) -> [u8; LEN] {
     *text.bytes.first_chunk().expect("a text is no longer than its bytes")
 }
 
-/// Writes a list with commas. Compile-time code has neither `for` nor closures.
+/// Writes a JSON array. This is a macro because `const` code has neither `for` nor closures.
 macro_rules! list {
     ($text:ident, $items:expr, $item:ident $(if $is_wanted:expr)? => $write:expr) => {
         $text.push(b'[');
@@ -206,7 +208,7 @@ pub(crate) const fn json(name: &str, doc: &str, fields: &[Field], methods: &[Met
     text
 }
 
-/// Stops the compiler with a message that is made of these parts.
+/// Aborts the compilation with a message that is the concatenation of `parts`.
 pub(crate) const fn fail(mut parts: &[&str]) -> ! {
     let mut text = Text { bytes: [0; DESCRIPTION_BYTES_MAX], len: 0 };
     while let [part, rest @ ..] = parts {
@@ -407,7 +409,7 @@ impl Text {
         self.raw("}");
     }
 
-    /// The name of a type with those of its parameters: `Page<Message>`.
+    /// Writes the name of a type with its type parameters, such as `Page<Message>`.
     const fn title(&mut self, of: &Type) {
         let (name, parameters): (_, &[&Type]) = match *of {
             Type::Plain(name) => (name, &[]),

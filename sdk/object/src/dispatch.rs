@@ -1,6 +1,7 @@
-//! How a call reaches its method. Only the code that `#[shared_object]` generates uses this.
+//! Routes a call to its method. Only the code that `#[shared_object]` generates uses this module.
 //!
-//! The compiler refuses an id that two blocks use,
+//! The following examples test that mistakes are caught at compile time. Two `impl` blocks cannot
+//! use the same method id:
 //!
 //! ```compile_fail,E0592
 //! # use smt_object::*;
@@ -9,7 +10,7 @@
 //! #[shared_object] impl App { #[getter(1)] fn b(&self) {} }
 //! ```
 //!
-//! also a large one,
+//! That also holds for ids above 255, which are checked in another way:
 //!
 //! ```compile_fail,E0080
 //! # use smt_object::*;
@@ -18,7 +19,7 @@
 //! #[shared_object] impl App { #[getter(900)] fn c(&self) {} }
 //! ```
 //!
-//! a hook that would never run,
+//! A `#[left]` method needs a `Presence` field, because it would otherwise never run:
 //!
 //! ```compile_fail,E0080
 //! # use smt_object::*;
@@ -26,7 +27,7 @@
 //! #[shared_object] impl App { #[left] fn left(&mut self, _user: Address) {} }
 //! ```
 //!
-//! an id that would mean nothing,
+//! An `#[init]` method cannot have an id, because clients cannot call it:
 //!
 //! ```compile_fail
 //! # use smt_object::*;
@@ -34,7 +35,7 @@
 //! #[shared_object] impl App { #[init(9)] fn init(&mut self) {} }
 //! ```
 //!
-//! and a first state that would be ignored.
+//! An object cannot implement `Default` by hand, because a new object would ignore it:
 //!
 //! ```compile_fail,E0080
 //! # use smt_object::*;
@@ -51,11 +52,11 @@ use crate::description::{self, Field, Kind, Method, Text};
 use crate::host;
 use crate::state::{Loaded, State};
 
-/// The id of `#[init]`, and the first of those that are reserved for the SDK.
+/// The method id of `#[init]`. This id and all higher ones are reserved for the SDK.
 pub const INIT: u32 = 0xFFFF_FF00;
 
-/// The id with which an upgrade fills an index. The description omits it, so nobody else can call
-/// it.
+/// The method id with which an upgrade fills a new index. The description omits it, so nothing else
+/// can call it.
 const FILL_INDEX: u32 = 0xFFFF_FF10;
 
 /// Runs a method: reads its arguments, and returns the bytes of its answer.
@@ -64,14 +65,14 @@ pub type Handler = fn(&mut Reader) -> Result<Vec<u8>>;
 /// Runs the `#[joined]` or `#[left]` method, if there is one.
 pub type Hook = Option<fn(Address) -> Result<Vec<u8>>>;
 
-/// Some methods of an object.
+/// A group of an object's methods, such as those that one field provides.
 pub type Group = &'static [Entry];
 
 /// A method of an object.
 pub struct Entry {
-    /// Its description.
+    /// The method's description.
     pub method: Method,
-    /// Its code.
+    /// The code that runs the method.
     pub handler: Handler,
 }
 
@@ -83,8 +84,8 @@ pub struct Entry {
 pub trait Object: State + 'static {
     /// The methods in the program's description.
     const METHODS: &'static [Method];
-    /// Their code, by id. It is apart from the descriptions, which would otherwise be loaded for
-    /// each call.
+    /// The handler of each method, by id. The handlers are kept apart from the descriptions, which
+    /// would otherwise be loaded for each call.
     const HANDLERS: &'static [(u32, Handler)];
     /// Runs when a user's first session begins.
     const JOINED: Hook;
@@ -92,14 +93,15 @@ pub trait Object: State + 'static {
     const LEFT: Hook;
 }
 
-/// Asks the compiler about a type. Where no inherent constant applies, that of [`Absent`] does.
+/// Tests a property of `T` at compile time. An inherent constant of `Probe<T>` exists only if `T`
+/// has the property. Otherwise the name resolves to the default in [`Absent`].
 pub struct Probe<T>(PhantomData<T>);
 
-/// The negative answers of a [`Probe`].
+/// The default answers of a [`Probe`], for types that lack the property.
 pub trait Absent {
     /// The type does not implement `Default`.
     const HAS_DEFAULT: bool = false;
-    /// The field brings no methods.
+    /// The field adds no methods to its object.
     const METHODS: Group = &[];
 }
 
@@ -118,7 +120,7 @@ pub struct Methods<const COUNT: usize> {
     pub handlers: [(u32, Handler); COUNT],
 }
 
-/// How many methods these groups have.
+/// Returns the total number of methods in `groups`.
 pub const fn count(mut groups: &[Group]) -> usize {
     let mut count = 0;
     while let [group, rest @ ..] = groups {
@@ -127,7 +129,8 @@ pub const fn count(mut groups: &[Group]) -> usize {
     count
 }
 
-/// Joins the groups, and stops the compiler if they do not fit together.
+/// Merges `groups` into one table of methods. Aborts the compilation if two methods share an id, if
+/// there are two receivers, or if a presence hook has no `Presence` field.
 pub const fn collect<T: Object, const COUNT: usize>(mut groups: &[Group]) -> Methods<COUNT> {
     assert!(
         presence_field(T::FIELDS).is_some() || (T::JOINED.is_none() && T::LEFT.is_none()),
@@ -174,7 +177,7 @@ const fn check_against(method: &Method, mut others: &[Method]) {
     }
 }
 
-/// The name of the field of the type `Presence`.
+/// Returns the name of the object's `Presence` field, if it has one.
 pub(crate) const fn presence_field(mut fields: &[Field]) -> Option<&'static str> {
     let mut found = None;
     while let [field, rest @ ..] = fields {
@@ -208,7 +211,8 @@ pub fn change<T: State, A>(mutator: impl FnOnce(&mut T) -> Result<A>) -> Result<
     mutator(&mut object).inspect(|_| object.store(&mut loaded))
 }
 
-/// Runs one call, with arguments of `len` bytes: 0 if it is answered, 1 if it is refused.
+/// Runs one call, whose arguments have `len` bytes. Returns 0 if the method answers, and 1 if it
+/// refuses.
 #[cfg(target_arch = "wasm32")]
 pub fn run<T: Object>(method: u32, len: u32) -> u32 {
     std::panic::set_hook(Box::new(|panic| host::panicked(&panic.to_string())));
@@ -241,7 +245,8 @@ fn fill_index<T: State>(arguments: &[u8]) -> Result<Vec<u8>> {
     T::fill_index(&prefix, &cursor).ok_or(Malformed)?.map(|next| next.to_bytes())
 }
 
-/// In a unit test, checks and charges the arguments of a method that the test calls directly.
+/// In a unit test, checks the arguments of a method that the test calls directly against the
+/// network's limits, and charges fuel for them. In a module this does nothing.
 #[inline(always)]
 pub fn measure_arguments(_is_payable: bool, _write: impl FnOnce(&mut Writer)) {
     #[cfg(not(target_arch = "wasm32"))]
@@ -253,7 +258,8 @@ pub fn measure_arguments(_is_payable: bool, _write: impl FnOnce(&mut Writer)) {
     }
 }
 
-/// Runs that method, and does the same for its answer.
+/// Runs `method`. If a unit test has called it directly, this also checks the size of its answer
+/// and charges fuel for it.
 #[inline(always)]
 pub fn measure_answer<A: Answer>(method: impl FnOnce() -> A) -> A {
     let answer = method();
@@ -269,8 +275,9 @@ pub fn measure_answer<A: Answer>(method: impl FnOnce() -> A) -> A {
 #[macro_export]
 macro_rules! export {
     ($object:ty) => {
-        // All such macros have one place in a crate, so a second object does not compile. Unit
-        // tests may declare objects to talk to.
+        // Exported macros share one namespace in a crate, so a second object defines this macro
+        // twice and does not compile. Unit tests are exempt, so that they can declare other objects
+        // to talk to.
         #[cfg(not(test))]
         #[doc(hidden)]
         #[macro_export]

@@ -1,5 +1,10 @@
-//! The functions that the host offers to a program. In a module they are imports from `smt`; in
-//! tests, stand-ins that work on a shard in memory.
+//! The functions that the host, which is the node that runs a program, offers to that program. In a
+//! WebAssembly module they are imports from `smt`. In unit tests they are stand-ins that work on a
+//! shard in memory.
+//!
+//! Unit tests run as native code, so that they can use closures, compile quickly and work in a
+//! debugger. The host's rules are therefore implemented twice, in the ledger and in the stand-ins.
+//! A test of the ledger checks that both behave alike.
 
 mod scratch;
 pub(crate) use scratch::Generator;

@@ -45,7 +45,8 @@
 //! | [`host`] | the functions that the host offers to a program |
 //! | `test` | objects in unit tests |
 
-// The macros name this crate, in its own tests too.
+// The macros generate paths that start with `::smt_object`, which have to resolve inside this crate
+// too.
 extern crate self as smt_object;
 
 #[cfg(target_arch = "wasm32")]
@@ -94,8 +95,8 @@ pub use zk::{groth16_verify, poseidon};
 /// Refuses the call unless the condition holds: `ensure!(caller() == owner(), "not_owner", "only {}
 /// may do this", owner())`.
 ///
-/// Nothing that the call changed is kept. The client gets the word, for programs, and the text, for
-/// people.
+/// Nothing that the call changed is kept. The client receives the kind, which code can match on,
+/// and the text, which is meant for people.
 #[macro_export]
 macro_rules! ensure {
     ($condition:expr, $kind:expr, $($text:tt)+) => {

@@ -1,16 +1,18 @@
-//! Who is online.
+//! Tracks which users are online.
 //!
 //! Each connection of a user is a *session* with a lease, which its client renews. A session ends
-//! when it leaves or its lease runs out. One scheduled call, the *sweep*, ends the leases of all
-//! users, so their number does not count against the limit of scheduled calls.
+//! when the client leaves or the lease runs out. A single scheduled call, the *sweep*, expires the
+//! leases of all users, so the number of users does not count against the limit of scheduled calls.
 //!
 //! | key, after the field's name | value |
 //! | --- | --- |
-//! | none | how many users are present |
-//! | `v`, user | the value that the user shows. A renewal changes neither this nor the count, so it wakes no watcher |
+//! | none | the number of users who are present |
+//! | `v`, user | the user's presence value. A renewal changes neither this nor the count, so it wakes no watcher |
 //! | `s`, user | the user's `Sessions` |
-//! | `d`, time, user | nothing: the sweep is due for this user then |
+//! | `d`, time, user | empty; the key records when the sweep is due to visit the user |
 //! | `r`, user | zeros, which reserve the storage that leaving needs |
+//!
+//! Presence is a library of ordinary entries and calls, so the ledger needs no notion of sessions.
 
 mod methods;
 mod sessions;
@@ -59,7 +61,8 @@ pub struct Presence<T> {
 }
 
 impl<T: Data> Presence<T> {
-    /// The user's value. Of several sessions, the one that has changed its value last counts.
+    /// Returns the user's value. If the user has several sessions, this is the value that changed
+    /// most recently.
     pub fn get(&self, user: &Address) -> Option<T> {
         read(&Roster(self.name).key(VALUES, user))
     }

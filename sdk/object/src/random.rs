@@ -1,13 +1,13 @@
 //! Random numbers that are the same on every replica.
 //!
-//! They are SipHash-2-4, keyed by the call's [`seed`], over the object's address and a message that
-//! grows with each draw. SipHash is a pseudorandom function, so some numbers give away nothing
-//! about the others.
+//! Each number is a SipHash-2-4 hash whose key comes from the call's [`seed`]. The hashed message
+//! contains the object's address, and grows with each draw. SipHash is a pseudorandom function, so
+//! knowing some of the numbers reveals nothing about the others.
 //!
-//! **Whoever can read the shard's log can compute them all**: in an open network everybody, in a
-//! closed one its operators. The sequencer can also try many seeds before it chooses one, and a
-//! program that calls yours can roll back a result that it dislikes. So they suit games, but not
-//! lotteries.
+//! **Anyone who can read the shard's log can compute them all.** In an open network that is
+//! everybody, and in a closed one its operators. The sequencer can also try many seeds before it
+//! chooses one, and a program that calls yours can roll back a result that it dislikes. So these
+//! numbers suit games, but not lotteries.
 
 use core::hash::Hasher;
 use core::ops::{Range, RangeInclusive};
@@ -40,13 +40,13 @@ pub fn shuffle<T>(items: &mut [T]) {
     message = "`random` takes `a..b` or `a..=b`, of floats or of integers up to 64 bits"
 )]
 pub trait RandomRange<T> {
-    /// `None` if the range is empty or infinite.
+    /// Draws a number from the range. Returns `None` if the range is empty or infinite.
     fn draw(self) -> Option<T>;
 }
 
 /// A type of number that [`random`] can draw.
 pub trait Uniform: Sized {
-    /// `None` if the range is empty or infinite.
+    /// Draws a number between `low` and `high`. Returns `None` if that range is empty or infinite.
     fn between(low: Self, high: Self, is_inclusive: bool) -> Option<Self>;
 }
 
@@ -83,10 +83,10 @@ macro_rules! floats {
                 let fits = |number: &Self| low <= *number && (*number < high || is_inclusive && *number == high);
                 let draw = || {
                     let share = (next() >> (64 - Self::MANTISSA_DIGITS)) as Self / (1u64 << Self::MANTISSA_DIGITS) as Self;
-                    // `high - low` could overflow.
+                    // Interpolate between the ends, because `high - low` could overflow.
                     (low * (1.0 - share) + high * share).clamp(low, high)
                 };
-                // Rounding can reach the excluded end.
+                // Rounding can produce the excluded upper end, so draw until the number fits.
                 (low.is_finite() && high.is_finite() && fits(&low)).then(|| core::iter::repeat_with(draw).find(fits))?
             }
         }
@@ -97,7 +97,8 @@ floats!(f32 f64);
 
 fn up_to(last: u64) -> u64 {
     let Some(count) = last.checked_add(1) else { return next() };
-    // These 2^64 mod `count` values would favour some remainders.
+    // Reject the lowest 2^64 mod `count` values, which would make some remainders more likely than
+    // others.
     let surplus = count.wrapping_neg() % count;
     loop {
         let bits = next();

@@ -2,25 +2,28 @@
 //! create objects.
 //!
 //! If the mutator returns an error or panics, none of it happens.
+//!
+//! A *family* is a group of objects that can call each other directly. Other objects are reached by
+//! messages, which run later.
 
 use crate::call::{Refusal, Result};
 use crate::data::{Address, Data};
 use crate::description::Type;
 use crate::host;
 
-/// The first byte of a memo that is a call. The method and the arguments follow.
+/// The first byte of a memo that encodes a method call. The method's id and the arguments follow.
 pub(crate) const CALL_MARK: u8 = 0xff;
 
 /// A payment to this object, as its `#[receiver]` gets it. The payer is
 /// [`caller()`](crate::caller).
 #[derive(crate::Data, Debug, Clone, PartialEq, Eq)]
 pub struct Payment {
-    /// Base units. [`balance`] includes them already.
+    /// The amount, in base units. [`balance`] already includes it.
     pub amount: u64,
     /// The payer's memo. Bytes that are not UTF-8 become U+FFFD.
     pub memo: String,
-    /// This object has paid the money to another one without [`Sent::then`], and that one has
-    /// refused it.
+    /// Whether this is a refund: this object paid another object without [`Sent::then`], and the
+    /// other object refused the payment.
     pub returned: bool,
 }
 
@@ -33,8 +36,9 @@ pub struct Reply {
 }
 
 impl Reply {
-    /// Fails if the answer is not a `T`. That must not look like a refusal, because the message has
-    /// taken effect.
+    /// Decodes the reply. The inner result is the other object's answer or refusal. The outer
+    /// result is an error if the answer is not a `T`. Such an answer must not look like a refusal,
+    /// because the other object has accepted the message and acted on it.
     pub fn open<T: Data>(self) -> Result<Result<T>> {
         if let Some((kind, text)) = self.refusal {
             return Ok(Err(Refusal { kind, text }));
@@ -61,14 +65,14 @@ impl Sent {
     }
 
     /// Declares the gas of a message without money, from 100,000 to 64,000,000. The default is
-    /// 1,000,000. The message runs with so much fuel, up to the limit of any call. On a network
-    /// with prices, this call pays the gas as postage, whether the message uses it or not.
+    /// 1,000,000. The message runs with that much fuel, up to the limit for any call. On a network
+    /// with prices, the sending call pays for all of the gas, whether or not the message uses it.
     ///
-    /// Ends the call with `bad_gas` for another amount, for a second declaration, and for a
-    /// payment, whose fee buys it 2,000,000 gas.
+    /// Ends the call with `bad_gas` if the amount is out of range, if gas was already declared, or
+    /// if this is a payment, whose fee buys it 2,000,000 gas.
     ///
     /// # Panics
-    /// If the call has sent something else since.
+    /// If the call has sent another payment or message since this one.
     pub fn gas(self, gas: u64) -> Sent {
         assert!(
             host::scratch(|scratch| scratch.sent) == self.0,
@@ -78,9 +82,10 @@ impl Sent {
         self
     }
 
-    /// Has the `#[reply]` method with this id called once, with the answer or the refusal and then
-    /// these arguments, which have at most 1 KiB. There, `caller()` is the other side, and
-    /// [`amount`] is the money that has come back. A payment to a key always succeeds.
+    /// Names the `#[reply]` method that receives the outcome. It is called once, with the answer or
+    /// the refusal, followed by `arguments`, which may have at most 1 KiB. In that method,
+    /// `caller()` is the recipient, and [`amount`] is the money that has come back. A payment to a
+    /// key always succeeds.
     ///
     /// ```
     /// # use smt_object::*;
@@ -113,7 +118,7 @@ impl Sent {
 /// The arguments of a method: `()`, `(a,)`, `(a, b)` and so on.
 #[diagnostic::on_unimplemented(message = "arguments are a tuple of `Data`: `()`, `(a,)`, `(a, b)`")]
 pub trait Arguments: Data {
-    /// The CBOR array.
+    /// Encodes the arguments as a CBOR array.
     fn array(&self) -> Vec<u8> {
         self.to_bytes()
     }
@@ -138,8 +143,8 @@ pub fn balance() -> u64 {
     host::balance()
 }
 
-/// The money that has come with this call, in base units: with a payable mutator's message, or back
-/// with a reply. [`balance`] includes it.
+/// The money that arrived with this call, in base units. It comes with a message to a payable
+/// mutator, or is returned with a reply. [`balance`] includes it.
 pub fn amount() -> u64 {
     host::amount()
 }
@@ -161,13 +166,13 @@ pub fn pay(payee: Address, amount: u64, memo: &str) -> Sent {
     Sent::next()
 }
 
-/// Calls a method of another object of this family, by its id, and returns the answer. There,
-/// `caller()` is this object.
+/// Calls a method of another object of this family by its id, and returns the answer. In that
+/// method, `caller()` is this object.
 ///
 /// # Errors
-/// The other program's refusal, or `call_failed`, `reentrant`, `other_family`, `unknown_object`,
-/// `upgrading`. That call has then changed nothing. A chain of more than 8 objects is no error that
-/// you can handle: the whole operation fails with `too_deep`.
+/// The other program's refusal, or `call_failed`, `reentrant`, `other_family`, `unknown_object` or
+/// `upgrading`. The failed call has then changed nothing. You cannot handle a chain of more than 8
+/// objects as an error: the whole operation fails with `too_deep`.
 ///
 /// # Panics
 /// If the answer is not a `T`.
@@ -175,9 +180,9 @@ pub fn call<T: Data>(object: Address, method: u32, arguments: impl Arguments) ->
     invoke(object, method, &arguments.array())
 }
 
-/// Creates an object of a published program in this family, and runs its `#[init]` with these
-/// arguments. There, `caller()` is this object. Both have the same owner. For the hash, see
-/// [`program()`](crate::program) and `smt-node object publish`.
+/// Creates an object of a published program in this family, and runs its `#[init]` with
+/// `arguments`. In `init`, `caller()` is this object. The new object has the same owner as this
+/// one. For the program's hash, see [`program()`](crate::program) and `smt-node object publish`.
 ///
 /// # Errors
 /// The refusal of `init`, or `call_failed`, `unknown_program`, `too_few_units`; `not_allowed`
@@ -212,10 +217,10 @@ fn invoke<T: Data>(object: Address, method: u32, arguments: &[u8]) -> Result<T> 
     Err(Refusal { kind, text })
 }
 
-/// Sends a message to an object of any shard. Its method runs at most once, with this object as
-/// `caller()`, and [`Sent::then`] tells what came of it. Messages and payments to one object run in
-/// the order in which they were sent. Arguments and answer have at most 1 KiB each. The method has
-/// 1,000,000 fuel, unless [`Sent::gas`] declares another amount.
+/// Sends a message to an object of any shard. The method runs at most once, with this object as
+/// `caller()`. Use [`Sent::then`] to learn the outcome. Messages and payments to one object run in
+/// the order in which they were sent. The arguments and the answer have at most 1 KiB each. The
+/// method has 1,000,000 fuel, unless [`Sent::gas`] declares another amount.
 ///
 /// Until its reply has run, the message takes about 3.5 KiB of this object's storage. The call
 /// fails with `state_full` if that is not free.
@@ -224,13 +229,14 @@ pub fn send(object: Address, method: u32, arguments: impl Arguments) -> Sent {
     Sent::next()
 }
 
-/// The same with money, for a payable mutator. It costs the [`fee`] like [`pay`], and the amount
-/// comes back if the method fails. The method has 2,000,000 fuel.
+/// Sends a message with money to a payable mutator. It costs the [`fee`] like [`pay`], and the
+/// amount comes back if the method fails. The method has 2,000,000 fuel.
 pub fn send_paying(object: Address, amount: u64, method: u32, arguments: impl Arguments) -> Sent {
     if amount == 0 {
         return send(object, method, arguments);
     }
-    // A key would keep the money, and the reply would report a success.
+    // Refuse the address of a key: its account would keep the money, and the reply would report a
+    // success.
     assert!(
         object == Address::of_object(object.0),
         "only objects get messages, and this is the address of a key"
@@ -243,14 +249,14 @@ pub fn send_paying(object: Address, amount: u64, method: u32, arguments: impl Ar
     Sent::next()
 }
 
-/// Has a mutator of this object called once, when `now()` has reached `time`. There, `caller()` is
-/// the object itself. Returns a number for [`cancel`], never 0.
+/// Schedules one call of a mutator of this object, for when `now()` has reached `time`. In that
+/// call, `caller()` is the object itself. Returns a number for [`cancel`], which is never 0.
 pub fn schedule(time: u64, method: u32, arguments: impl Arguments) -> u64 {
     host::schedule(time, 0, method, &arguments.array())
 }
 
-/// The same every so many milliseconds from now, until it is cancelled. After a pause of the
-/// network it runs once, not once for each missed time.
+/// Schedules a mutator of this object to run every `milliseconds` from now, until it is cancelled.
+/// After a pause of the network it runs once, not once for each missed period.
 pub fn schedule_every(milliseconds: u64, method: u32, arguments: impl Arguments) -> u64 {
     assert!(milliseconds > 0, "a call cannot repeat every 0 milliseconds");
     host::schedule(

@@ -1,9 +1,13 @@
-//! Fields of an object. A plain field is read before each call and written when it has changed, so
-//! it suits small values. [`Value`], [`List`] and [tables](crate::table) read and write only what a
-//! method touches. An [`Event`] stores nothing.
+//! The types that the fields of an object can have.
 //!
-//! An entry's key is the field's name, a zero byte, and for lists the index in CBOR. A list has its
-//! length under the bare name.
+//! - A *plain* field is an ordinary value such as a `u32`. It is read before each call and written
+//!   back if it has changed, so it suits small values.
+//! - [`Value`], [`List`] and [tables](crate::table) read and write only what a method touches.
+//! - An [`Event`] stores nothing.
+//!
+//! An object's state consists of key-value *entries*. A field's entry has the field's name and a
+//! zero byte as its key. For a list, that entry holds the length, and each item's key continues
+//! with the item's index in CBOR.
 
 use core::marker::PhantomData;
 
@@ -12,9 +16,9 @@ use crate::data::{Data, Malformed};
 use crate::description::{Field, Kind};
 use crate::host;
 
-/// Most bytes of an entry's key, with the field's name.
+/// The maximum size of an entry's key, including the field's name, in bytes.
 pub const KEY_BYTES_MAX: usize = 256;
-/// Most bytes of an entry's value.
+/// The maximum size of an entry's value, in bytes.
 pub const VALUE_BYTES_MAX: usize = 64 * 1024;
 
 /// An object's fields. `#[shared_object]` on a struct implements it.
@@ -30,11 +34,12 @@ pub trait State: Sized {
     fn load(loaded: &mut Loaded) -> Self;
     /// Writes the plain fields that have changed.
     fn store(&self, loaded: &mut Loaded);
-    /// Asks each field for [`Stored::fill_index`].
+    /// Forwards to [`Stored::fill_index`] of each field, until one of them has the index.
     fn fill_index(prefix: &[u8], cursor: &[u8]) -> Option<Filled>;
 }
 
-/// One step of filling an index: the cursor for the next step, or `None` after the last.
+/// The result of one step of filling an index: the cursor for the next step, or `None` after the
+/// last.
 pub type Filled = Result<Option<Vec<u8>>, Refusal>;
 
 /// The bytes that the plain fields had when the call began, in the order of the fields.
@@ -57,16 +62,17 @@ pub struct Loaded {
 pub trait Stored: Sized {
     /// The field in the program's description.
     const KIND: Kind;
-    /// The field with this name.
+    /// Loads the field called `name`.
     fn load(name: &'static str) -> Self;
-    /// The same. A plain field also notes its bytes.
+    /// Loads the field called `name`. A plain field also records its bytes, so that `store` can
+    /// detect a change.
     fn load_noting(name: &'static str, _: &mut Loaded) -> Self {
         Self::load(name)
     }
     /// Writes a plain field, if it has changed.
     fn store(&self, _name: &'static str, _: &mut Loaded) {}
-    /// Adds the rows after a cursor to the index whose entries have this prefix, if the field has
-    /// it. An upgrade calls this.
+    /// Fills a new index during an upgrade. If this field has the index whose entries start with
+    /// `prefix`, this adds rows after `cursor` to it. Otherwise it returns `None`.
     fn fill_index(_name: &'static str, _prefix: &[u8], _cursor: &[u8]) -> Option<Filled> {
         None
     }
@@ -92,7 +98,8 @@ impl<T: Data + Default> Stored for T {
     }
 }
 
-/// In a module, `==` compares byte by byte, which costs more fuel than writing the bytes.
+/// Compares two byte strings, 16 bytes at a time. In a module, `==` compares byte by byte, which
+/// costs more fuel than writing the bytes would.
 fn are_equal(one: &[u8], other: &[u8]) -> bool {
     let ((words, rest), (other_words, other_rest)) = (one.as_chunks(), other.as_chunks());
     let mut pairs = words.iter().zip(other_words);
@@ -101,7 +108,8 @@ fn are_equal(one: &[u8], other: &[u8]) -> bool {
         && rest == other_rest
 }
 
-/// A field of the previous version, for `upgrade`: `old::<Map<Address, u32>>("scores")`.
+/// Returns a field as the previous version of the program stored it. Use it in `upgrade` to migrate
+/// data: `old::<Map<Address, u32>>("scores")`.
 pub fn old<T: Stored>(name: &'static str) -> T {
     T::load(name)
 }
@@ -169,7 +177,7 @@ pub struct Value<T> {
 }
 
 impl<T: Data> Value<T> {
-    /// `None` before the first [`Value::set`].
+    /// Reads the value. Returns `None` before the first [`Value::set`].
     pub fn get(&self) -> Option<T> {
         read(&key(self.name, &[]))
     }
@@ -180,7 +188,7 @@ impl<T: Data> Value<T> {
     }
 }
 
-/// Values by index, from 0.
+/// A list of values, indexed from 0.
 #[derive(Debug)]
 pub struct List<T> {
     name: &'static str,
@@ -198,12 +206,12 @@ impl<T: Data> List<T> {
         self.len() == 0
     }
 
-    /// `None` beyond the end.
+    /// Reads the value at `index`. Returns `None` if the index is out of bounds.
     pub fn get(&self, index: u32) -> Option<T> {
         read(&self.key(index))
     }
 
-    /// Replaces a value. Panics beyond the end.
+    /// Replaces the value at `index`. Panics if the index is out of bounds.
     pub fn set(&mut self, index: u32, value: &T) {
         let len = self.len();
         assert!(index < len, "index {index} in the list `{}` of {len} values", self.name);
@@ -279,7 +287,8 @@ fn write_bytes(key: &[u8], bytes: &[u8]) {
     host::write(key, bytes);
 }
 
-/// The host refuses an upgrade whose types do not fit what is stored.
+/// Unwraps a value that was decoded from the object's state. Decoding cannot fail, because the host
+/// refuses an upgrade whose types do not fit what is stored.
 pub(crate) fn known<T>(value: Result<T, Malformed>) -> T {
     value.expect("a stored value has another type")
 }

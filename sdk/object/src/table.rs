@@ -2,7 +2,13 @@
 //! of both, and cuts them into a [`Page`].
 //!
 //! A key is any [`Data`](crate::Data) without floats. Keys have the order that `#[derive(Ord)]`
-//! gives. An enum in a key must declare its variants in the order of their discriminants.
+//! gives, and a handwritten `Ord` is ignored. An enum in a key must declare its variants in the
+//! order of their discriminants.
+//!
+//! The ledger only stores byte strings in order, so the format of keys is not part of consensus.
+//! The SDK converts a key's CBOR into bytes that sort correctly and that record what kind of value
+//! they hold. So tools can decode a key without knowing its type, and widening an integer in a key
+//! needs no migration.
 
 mod key;
 mod layout;

@@ -1,8 +1,9 @@
-//! Checks that bytes are UTF-8. The standard library's check takes over 100 fuel a byte for most
-//! languages, because the engine charges for all branches of a loop. This one has no branches.
+//! Validates UTF-8 with little fuel. The standard library's check takes over 100 fuel a byte for
+//! most languages, because the engine charges for all branches of a loop. The automaton here has no
+//! branches.
 
-/// The states of an automaton. Each is the place of its 6 bits in a row of [`NEXT`]. State 0 is the
-/// error, which is never left.
+/// The states of the automaton. A state's value is the bit offset of its 6-bit field in a row of
+/// [`NEXT`]. State 0 is the error state, which is never left.
 const START: u64 = 6;
 const ONE_MORE: u64 = 12;
 const TWO_MORE: u64 = 18;
@@ -33,7 +34,7 @@ const RULES: [(u64, usize, usize, u64); 16] = [
     (ONE_MORE, 0x80, 0xbf, START),
 ];
 
-/// For each byte, the state that follows each state.
+/// The transition table. The row for a byte holds, for each state, the state that follows it.
 static NEXT: [u64; 256] = {
     let (mut rows, mut rules) = ([0; 256], RULES.as_slice());
     while let [(state, mut byte, last, next), ref rest @ ..] = *rules {
@@ -46,9 +47,9 @@ static NEXT: [u64; 256] = {
     rows
 };
 
-/// The bytes as a text, if they are one.
+/// Returns `bytes` as a string if they are valid UTF-8.
 pub(crate) fn text(bytes: &[u8]) -> Option<&str> {
-    // SAFETY: they have just been checked.
+    // SAFETY: the bytes have just been validated.
     (is_ascii(bytes) || is_utf8(bytes)).then(|| unsafe { str::from_utf8_unchecked(bytes) })
 }
 

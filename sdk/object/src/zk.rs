@@ -39,8 +39,8 @@ pub fn poseidon(inputs: &[Element]) -> Element {
 /// `bad_element`. A key that is malformed, or for another number of inputs, ends it with
 /// `bad_verifying_key`.
 ///
-/// Anybody who sees a proof can submit it, also with other bytes. So recognise a repetition by a
-/// public input, never by the proof.
+/// Anybody who sees a proof can submit it, and can turn it into a different valid proof. So detect
+/// replays by a public input, never by the proof's bytes.
 #[must_use]
 pub fn groth16_verify(key: &[u8], proof: &[u8], inputs: &[Element]) -> bool {
     host::groth16_verify(key, proof, inputs)

@@ -1,9 +1,9 @@
-//! The same client for code without `async`.
+//! The client for code without `async`.
 //!
-//! Each type here wraps the one of the same name, and waits for its futures with [`block_on`]. One
-//! background thread serves the sockets of all blocking connections. Threads may share everything
-//! but an iterator. To cancel a function from another thread, [close](Connection::close) its
-//! connection.
+//! Each type here wraps the asynchronous type of the same name, and waits for its futures with
+//! [`block_on`]. One background thread serves the sockets of all blocking connections. Every type
+//! except the iterator can be shared between threads. To cancel a function from another thread,
+//! [close](Connection::close) its connection.
 
 mod connection;
 mod object;
@@ -17,6 +17,6 @@ pub use presence::{Presence, PresenceSession};
 pub use runtime::block_on;
 pub use wallet::Wallet;
 
-// Everything that does not wait is the same in both forms.
+// Types that never wait need no blocking form, so they are re-exported.
 #[doc(no_inline)]
 pub use crate::*;

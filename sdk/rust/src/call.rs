@@ -1,12 +1,17 @@
 //! Calls that change an object.
 //!
 //! A call is signed once and resent as the same bytes, so it runs at most once, whatever an
-//! endpoint answers. An error before the signature means that nothing has happened. After it, every
-//! failure to get an outcome is `outcome_unknown`.
+//! endpoint answers. An error before the signature means that nothing has happened. After the
+//! signature, every failure to get an outcome is reported as `outcome_unknown`.
 //!
-//! An endpoint can turn a call away, because nobody pays for it or because it has failed a guest's
-//! trial. That ends the call only if no other attempt may have been accepted, or once the call has
-//! expired.
+//! Each call has a seq in a *lane*, which is a sequence of one caller's calls that the shard runs
+//! in order. A signed call is *open* until its caller has received the outcome.
+//!
+//! An endpoint can *turn a call away* without accepting it. It does so if nobody pays for the
+//! call's gas. It also runs each call by a guest as a trial first, and turns the call away if the
+//! trial fails. But an earlier attempt to send the same call may have been accepted, and the call
+//! could then still run. So being turned away is final only if there was no such attempt, or once
+//! the call has expired.
 
 mod journal;
 
@@ -26,16 +31,19 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The registry's limit. A node lowers it to the limit of the object that is called.
+/// The fuel limit with which every call is signed. It is the registry's limit, and a node lowers it
+/// to the limit of the called object.
 const FUEL: u64 = 60_000_000;
-/// How far a shard's time may be ahead of this machine's: a day, which covers a clock that was set
-/// to the wrong time zone. A node that lies about it could hold a call back for so long.
+/// How far a shard's time may be ahead of this machine's, in microseconds. One day covers a clock
+/// that was set to the wrong time zone. A node that lies about the time could delay a call by up to
+/// this long.
 const AHEAD_US_MAX: i64 = 86_400_000_000;
-/// The same bytes are sent until they expire, and then for half a minute more: an expired call is
-/// answered with its outcome.
+/// How long to wait for the outcome of a signed call. The call is resent until it expires, and then
+/// for another half minute. That is still useful, because a node answers an expired call with its
+/// outcome.
 const OUTCOME_PATIENCE: Duration = Duration::from_micros(CALL_US).saturating_add(PATIENCE);
-/// To a user, these kinds mean that nothing was sent. So they are never reported for a signed call,
-/// even if the endpoint uses them.
+/// The error kinds that tell a user that nothing was sent. They are never reported for a signed
+/// call, even if the endpoint returns them.
 const UNSENT: &[&str] = &[
     "cancelled",
     "closed",
@@ -51,7 +59,7 @@ const UNSENT: &[&str] = &[
 pub struct Outcome {
     /// The id of the operation, in hex.
     pub id: String,
-    /// Its number in the log of the shard.
+    /// The operation's position in the shard's log.
     pub ordinal: u64,
     /// The method's answer, in CBOR.
     pub answer: Vec<u8>,
@@ -63,28 +71,30 @@ pub struct Outcome {
 pub struct OpenCall {
     /// The id of the operation, in hex.
     pub id: String,
-    /// The object that it calls.
+    /// The object that is called.
     pub object: Address,
-    /// Who has signed it.
+    /// The account that signed the call.
     pub caller: Address,
     /// The method's id.
     pub method: u32,
-    /// A CBOR array.
+    /// The arguments, as a CBOR array.
     pub arguments: Vec<u8>,
     signed: SignedOperation,
 }
 
-/// What has come of sending a call.
+/// The result of sending a call.
 enum Sent {
-    /// A node has told the outcome, or that nobody will ever know it.
+    /// A node has reported the outcome, or has reported that the outcome can no longer be
+    /// determined.
     Settled(Result<Outcome>),
-    /// Sending it again may still bring the outcome.
+    /// The outcome is unknown, but resending the call may still reveal it.
     Open(Error),
 }
 
 impl Sent {
-    /// The result for the caller. If that settles the call, it leaves the journal. Nothing is
-    /// awaited here, so that cancelling cannot lose an outcome that the journal has forgotten.
+    /// Returns the result for the caller, and removes the call from the journal if it is settled.
+    /// This function must not await. If the future were cancelled after the removal, the caller
+    /// would never get the outcome, and the journal could no longer recover it.
     fn report(self, record: Option<Record>) -> Result<Outcome> {
         match self {
             Sent::Settled(outcome) => {
@@ -130,8 +140,8 @@ impl Connection {
         Ok(resent.into_iter().map(|((sent, record), call)| (call, sent.report(record))).collect())
     }
 
-    /// Signs a call and sends it. Only a call that is known to have run leaves its lane to the next
-    /// one.
+    /// Signs a call, records it in the journal if there is one, and sends it. The next call reuses
+    /// the lane only if this one is known to have run, and otherwise opens a new lane.
     pub(crate) async fn operate(
         &self,
         signer: &Checked,
@@ -142,7 +152,8 @@ impl Connection {
         let (start, caller) = (Instant::now(), signer.public()?);
         check_length(arguments)?;
         let lane = self.objects().shared(object).lane(*caller.as_bytes(), self.payer);
-        // By default it waits for the key's earlier calls, which have their own timeouts.
+        // Without a timeout from the user, wait indefinitely for the key's earlier calls, because
+        // they have their own timeouts.
         let mut last =
             self.within(self.deadline(TIMEOUT_MAX), async { Ok(lane.lock().await) }).await?;
         let network = self.since(start).network().await?;
@@ -157,8 +168,8 @@ impl Connection {
         outcome
     }
 
-    /// Signs the next call of a lane, or the first of a new one. Returns it with the lane as it is
-    /// once the call has run.
+    /// Signs the next call in the lane `last`, or the first call of a new lane if `last` is missing
+    /// or too old. Returns the call, and the state that the lane will have once the call has run.
     pub(crate) async fn sign_call(
         &self,
         signer: &Checked,
@@ -222,13 +233,13 @@ impl Connection {
             Ok(network) => {
                 self.call_journal(&network).and_then(|journal| journal.claim(&call.signed))
             }
-            Err(error) => return (Sent::Open(unknown(&call.signed, &error)), None),
+            Err(error) => return (Sent::Open(outcome_unknown(&call.signed, &error)), None),
         };
         (self.since(start).send(&call.signed, call.object, true).await, record)
     }
 
-    /// Sends the same bytes until the answer is definite. `is_resent`: an endpoint may have
-    /// accepted them before.
+    /// Resends the signed call until the answer is definite or the time is up. `is_resent` means
+    /// that the call was sent before, so an endpoint may already have accepted it.
     async fn send(&self, signed: &SignedOperation, object: Address, is_resent: bool) -> Sent {
         let (params, id) =
             (json!({ "operation": hex::encode(signed.to_bytes()) }), signed.operation.id().0);
@@ -251,10 +262,12 @@ impl Connection {
         let attempt = || async {
             let is_in_doubt = may_be_accepted.swap(true, SeqCst);
             self.call("smt_submitOperation", &params).await.and_then(read).map_err(|mut error| {
-                // At `seq_conflict` ours may still win in other replicas, and others may know what
-                // one has forgotten.
-                error.retryable |= error.is(&["seq_conflict"])
-                    || error.is(&["outcome_unknown", "pruned"]) && has_other();
+                // Decide whether to retry. `seq_conflict` means that this replica has another call
+                // at our seq, but other replicas may still choose ours. And if one endpoint has
+                // forgotten the outcome, another may still know it.
+                let may_still_win = error.is(&["seq_conflict"]);
+                let is_forgotten = error.is(&["outcome_unknown", "pruned"]);
+                error.retryable |= may_still_win || (is_forgotten && has_other());
                 if is_turned_away(&error) {
                     *lock(&turned_away) = Some(Error { retryable: false, ..error.clone() });
                     let wait = Duration::from_millis(error.number("retry_after_ms").unwrap_or(0));
@@ -263,7 +276,11 @@ impl Connection {
                     error.retryable =
                         is_in_doubt || error.is(&["rate_used_up"]) && is_worth_waiting;
                 }
-                if is_turned_away(&error) || error.is(&["rate_limited", "unreachable"]) {
+                // If this attempt was certainly not accepted, restore `may_be_accepted` to the
+                // value that it had before the attempt.
+                let is_unaccepted =
+                    is_turned_away(&error) || error.is(&["rate_limited", "unreachable"]);
+                if is_unaccepted {
                     may_be_accepted.store(is_in_doubt, SeqCst);
                 }
                 error
@@ -276,17 +293,17 @@ impl Connection {
         match lock(&turned_away).take() {
             Some(why) if cannot_run => Sent::Settled(Err(why)),
             why if error.retryable || error.is(UNSENT) => {
-                Sent::Open(unknown(signed, &why.unwrap_or(error)))
+                Sent::Open(outcome_unknown(signed, &why.unwrap_or(error)))
             }
             _ if error.is(&["outcome_unknown", "pruned"]) => {
-                Sent::Settled(Err(unknown(signed, &error)))
+                Sent::Settled(Err(outcome_unknown(signed, &error)))
             }
             _ => Sent::Settled(Err(error)),
         }
     }
 }
 
-/// Refuses arguments that no node accepts.
+/// Refuses arguments that are too long for any node to accept.
 pub(crate) fn check_length(arguments: &[u8]) -> Result<&[u8]> {
     if arguments.len() > MAX_ARGUMENT_BYTES {
         let text = format!(
@@ -298,8 +315,8 @@ pub(crate) fn check_length(arguments: &[u8]) -> Result<&[u8]> {
     Ok(arguments)
 }
 
-/// Whether the endpoint has not accepted a call because nobody pays for it, or because it has
-/// failed a guest's trial.
+/// Whether the endpoint refused to accept a call, because nobody pays for it or because it failed
+/// the trial run for guests.
 fn is_turned_away(error: &Error) -> bool {
     (error.is(&["no_gas", "rate_used_up"]) || error.details.contains_key("tried"))
         && error.number("ordinal").is_none()
@@ -310,8 +327,9 @@ fn ordinal(outcome: &Result<Outcome>) -> Option<u64> {
     outcome.as_ref().map_or_else(|error| error.number("ordinal"), |outcome| Some(outcome.ordinal))
 }
 
-/// It is not retryable, because calling again would sign a second call.
-fn unknown(signed: &SignedOperation, cause: &Error) -> Error {
+/// Builds the error `outcome_unknown` for a signed call. The error is not retryable, because
+/// calling again would sign a second call.
+fn outcome_unknown(signed: &SignedOperation, cause: &Error) -> Error {
     let details =
         [("id", signed.operation.id().0.to_hex()), ("operation", hex::encode(signed.to_bytes()))];
     let details = details.into_iter().chain([("cause", cause.kind.clone())]);

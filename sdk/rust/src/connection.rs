@@ -1,9 +1,12 @@
-//! Calls that outlast failing endpoints.
+//! A connection to a network, with retries and failover between its endpoints.
 //!
-//! A connection has one socket at a time. [`Connection::call`] is one attempt on it.
-//! [`Connection::repeat`] retries until a deadline, and moves on to the next endpoint after an
-//! error that another one may not have. Once the genesis is known, only endpoints that name it are
-//! used.
+//! A connection has one socket at a time. [`Connection::call`] makes one attempt on it.
+//! [`Connection::repeat`] retries until a deadline, and fails over to the next endpoint after an
+//! error that another endpoint might not return. Once the genesis is known, only endpoints that
+//! report that genesis are used.
+//!
+//! The *turn* counts failovers. A caller notes it before an attempt and passes it back after a
+//! failure, so that many callers who hit the same failure cause only one failover.
 
 mod builder;
 mod download;
@@ -32,12 +35,13 @@ use tokio_tungstenite::tungstenite::http::Uri;
 
 /// The default timeout.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
-/// A longer timeout would overflow the clock.
+/// The longest timeout. A longer one could overflow the clock.
 pub(crate) const TIMEOUT_MAX: Duration = Duration::from_secs(30 * 365 * 24 * 3_600);
 const PAUSE_MS_MIN: u64 = 50;
 const PAUSE_MS_MAX: u64 = 2_000;
-/// After these errors another endpoint may do better. A socket that has failed is replaced anyway.
-const ELSEWHERE: &[&str] = &[
+/// The error kinds that cause a failover, because another endpoint may do better. Socket errors
+/// need not be listed, because a failed socket is replaced anyway.
+const FAILOVER_KINDS: &[&str] = &[
     "bad_reply",
     "behind",
     "internal",
@@ -48,19 +52,20 @@ const ELSEWHERE: &[&str] = &[
     "wrong_network",
 ];
 
-/// Connects to one of several endpoints of a network, and to the next if that one fails. All calls
-/// and watches share one WebSocket.
+/// A connection to one of several endpoints of a network, which fails over to the next when
+/// necessary. All calls and watches share one WebSocket.
 ///
-/// Clones are the same connection, and it closes with the last of them. Its futures need a tokio
-/// runtime. Drop one to cancel it.
+/// Clones share the connection, which closes when the last of them is dropped. Its futures need a
+/// tokio runtime. Drop a future to cancel it.
 #[derive(Clone)]
 pub struct Connection {
     inner: Arc<Inner>,
     timeout: Option<Duration>,
-    /// Logs in if a request needs it.
+    /// The signer that logs in when a request needs a login.
     reader: Option<Checked>,
     journal: Option<Arc<Path>>,
-    /// New objects join the family of this address.
+    /// If set, new objects join the family of this address. A family is a group of objects that can
+    /// call each other directly.
     pub(crate) near: Option<Address>,
     /// Whose gas pays for calls of objects other than the registry.
     pub(crate) payer: Payer,
@@ -74,7 +79,7 @@ struct Inner {
     downloads: download::Downloads,
     network: OnceCell<Network>,
     route: Mutex<Route>,
-    /// Held while a socket is being opened.
+    /// A lock that is held while a socket is being opened, so that only one is opened at a time.
     opening: tokio::sync::Mutex<()>,
     is_closed: watch::Sender<bool>,
     objects: Objects,
@@ -83,23 +88,24 @@ struct Inner {
 #[derive(Default)]
 struct Route {
     link: Option<Arc<Link>>,
-    /// Index of the endpoint to try next.
+    /// The index of the endpoint to try next.
     next: usize,
-    /// How often an endpoint was left, so that callers who have met the same failure leave only
-    /// once.
+    /// The number of failovers so far. Callers that hit the same failure have the same turn, so
+    /// only the first of them fails over.
     turn: u64,
-    /// The genesis hash that the last endpoint has named.
+    /// The genesis hash that the most recent endpoint reported.
     claimed: Option<Digest>,
 }
 
 /// A socket, and what its endpoint claims about its network.
 pub(crate) struct Link {
     pub(crate) socket: Socket,
-    /// From the URL, not from the endpoint.
+    /// The host name. It is taken from the URL, because the endpoint cannot be trusted to report
+    /// it.
     pub(crate) host: String,
-    /// In hex, by public key.
+    /// The signed logins for this socket, in hex, by public key.
     pub(crate) logins: Mutex<BTreeMap<[u8; 32], Arc<OnceCell<String>>>>,
-    /// The position among the endpoints.
+    /// The endpoint's index in the connection's list.
     index: usize,
     /// The reply to `smt_nodeInfo` when the socket was opened.
     info: Value,
@@ -109,9 +115,9 @@ pub(crate) struct Link {
 }
 
 impl Connection {
-    /// A connection that reads from any network, but signs only for a development network. For
-    /// others, name the [genesis](Builder::genesis). Takes URLs with `ws`, `wss`, `http` or
-    /// `https`. The first call connects.
+    /// Creates a connection that reads from any network, but signs only for a development network.
+    /// To sign for another network, set its [genesis](Builder::genesis). The URLs may use `ws`,
+    /// `wss`, `http` or `https`. The socket is opened on the first call.
     pub fn new(endpoints: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Connection> {
         Connection::builder(endpoints).build()
     }
@@ -121,36 +127,38 @@ impl Connection {
         Builder::new(endpoints)
     }
 
-    /// The same connection, but each function of it and of the clients made from it gives up after
-    /// this time. By default that is half a minute, and a signed call waits two and a half minutes
-    /// for its outcome.
+    /// Returns a handle to this connection whose functions, and those of clients made from it, give
+    /// up after `timeout`. The default is half a minute, except that a signed call waits two and a
+    /// half minutes for its outcome.
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> Connection {
         Connection { timeout: Some(timeout.min(TIMEOUT_MAX)), ..self.clone() }
     }
 
-    /// The same connection, but its requests log in with this key if the endpoint asks for a login.
-    /// The client of an object does that by itself.
+    /// Returns a handle to this connection whose requests log in with `signer` if the endpoint asks
+    /// for a login. The client of an object does that by itself.
     #[must_use]
     pub fn with_login(&self, signer: &dyn Signer) -> Connection {
         Connection { reader: Some(Checked::new(signer)), ..self.clone() }
     }
 
-    /// The same connection, but it stores its calls in this folder. See [`Builder::journal`].
+    /// Returns a handle to this connection that stores its calls in `folder`. See
+    /// [`Builder::journal`].
     #[must_use]
     pub fn with_journal(&self, folder: &Path) -> Connection {
         Connection { journal: Some(folder.into()), ..self.clone() }
     }
 
-    /// The same connection, but it publishes programs in the shard of `address`, and creates
-    /// objects in its family. Only objects of one family can call each other directly.
+    /// Returns a handle to this connection that publishes programs in the shard of `address`, and
+    /// creates objects in the family of `address`. Only objects of one family can call each other
+    /// directly.
     #[must_use]
     pub fn near(&self, address: Address) -> Connection {
         Connection { near: Some(address), ..self.clone() }
     }
 
-    /// The same connection, but the signer's own gas pays for the calls of clients made from it. By
-    /// default the object pays. Calls with different payers may overtake each other.
+    /// Returns a handle to this connection whose clients pay for their calls with the signer's own
+    /// gas. By default the object pays. Calls with different payers may overtake each other.
     #[must_use]
     pub fn with_own_gas(&self) -> Connection {
         Connection { payer: Payer::Caller, ..self.clone() }
@@ -162,13 +170,14 @@ impl Connection {
     /// # Errors
     /// `invalid_value` if the connection has another genesis.
     pub fn set_network(&self, network: Network) -> Result<()> {
-        if !self.fits(network.hash()) {
+        if !self.accepts_genesis(network.hash()) {
             return Err(Error::new(
                 "invalid_value",
                 "the network has another genesis hash than the connection",
             ));
         }
-        // If the connection has its network already, that is the same one.
+        // This fails only if a network is already set, and the check above shows that it is the
+        // same one.
         drop(self.inner.network.set(network));
         Ok(())
     }
@@ -210,8 +219,8 @@ impl Connection {
         self.repeat(self.deadline(PATIENCE), attempt).await
     }
 
-    /// What the network's addresses begin with. If the connection knows no genesis, this is the
-    /// endpoint's word.
+    /// The prefix of the network's addresses. If the connection knows no genesis, this is what the
+    /// endpoint reports, unverified.
     pub async fn prefix(&self) -> Result<Prefix> {
         if self.expected().is_some() {
             return Ok(self.network().await?.prefix());
@@ -223,18 +232,18 @@ impl Connection {
     pub async fn call(&self, method: &str, params: &Value) -> Result<Value> {
         let send =
             |link: Arc<Link>, login| async move { link.socket.call(method, params, login).await };
-        // Without a timeout of the user's, those of the socket apply.
+        // If the user has set no timeout, only the socket's own timeouts apply.
         self.within(self.deadline(TIMEOUT_MAX), self.logged_in(false, send)).await
     }
 
-    /// Repeats a JSON-RPC call until its answer is definite or the time is over. All calls but the
-    /// faucet may be repeated.
+    /// Retries a JSON-RPC call until its answer is definite or the timeout expires. All methods but
+    /// the faucet are safe to retry.
     pub async fn insist(&self, method: &str, params: &Value) -> Result<Value> {
         self.fetch(method, params, Ok).await
     }
 
-    /// Like [`insist`](Self::insist). A result that `read` finds malformed counts as a failed
-    /// endpoint.
+    /// Like [`insist`](Self::insist), but parses the result with `read`. If the result is
+    /// malformed, the endpoint counts as failed and the call is retried.
     pub(crate) async fn fetch<T>(
         &self,
         method: &str,
@@ -245,11 +254,11 @@ impl Connection {
             .await
     }
 
-    /// Repeats an attempt while its error is retryable. The deadline and `close` also interrupt an
-    /// attempt.
+    /// Runs `attempt` until it succeeds or returns an error that is not retryable. The deadline and
+    /// `close` also interrupt a running attempt.
     ///
-    /// At the deadline it returns the last error, so that the user learns the cause. For a broken
-    /// socket or reply, the kind is `timeout`.
+    /// At the deadline this returns the last attempt's error, so that the user learns the cause. If
+    /// that error was a broken socket or a malformed reply, its kind becomes `timeout`.
     pub(crate) async fn repeat<T, F>(
         &self,
         deadline: Instant,
@@ -276,27 +285,29 @@ impl Connection {
         };
         Err(match cause.filter(|_| interruption.is(&["timeout"])) {
             Some(cause) if cause.is(&["bad_reply", "disconnected", "no_answer"]) => {
-                Error::passing("timeout", format!("{}: {}", interruption.message, cause.message))
+                Error::transient("timeout", format!("{}: {}", interruption.message, cause.message))
             }
             cause => cause.unwrap_or(interruption),
         })
     }
 
-    /// Waits for some work, or fails with `timeout` at the deadline, or with `closed`.
+    /// Awaits `work`. Fails with `timeout` at the deadline, or with `closed` if the connection is
+    /// closed first.
     pub(crate) fn within<T>(
         &self,
         deadline: Instant,
         work: impl Future<Output = Result<T>>,
     ) -> impl Future<Output = Result<T>> {
-        let late = |_| Err(Error::passing("timeout", "the time is over"));
+        let late = |_| Err(Error::transient("timeout", "the time is over"));
         let work = Box::pin(work);
         self.while_open(async move { time::timeout_at(deadline, work).await.unwrap_or_else(late) })
     }
 
-    /// Waits for some work, or fails with `closed`.
+    /// Awaits `work`. Fails with `closed` if the connection is closed first.
     ///
-    /// The work moves to the heap first. An `async fn` would hold it twice, so futures would double
-    /// with each layer, and overflow a thread's stack in a build without optimisation.
+    /// An `async fn` would store the future `work` twice. Futures would then double in size with
+    /// each layer of wrapping, and overflow a thread's stack in a build without optimisation. So
+    /// this is a plain function, and it boxes `work`.
     pub(crate) fn while_open<T>(
         &self,
         work: impl Future<Output = Result<T>>,
@@ -311,13 +322,14 @@ impl Connection {
         }
     }
 
-    /// When a function that begins now gives up: after the user's timeout, or else after `default`.
+    /// Returns the deadline of a function that starts now. It uses the user's timeout, or `default`
+    /// if none is set.
     pub(crate) fn deadline(&self, default: Duration) -> Instant {
         Instant::now() + self.timeout.unwrap_or(default)
     }
 
-    /// The same connection for one of several steps that began at `start`: it has what is left of
-    /// the user's timeout.
+    /// Returns a handle whose timeout is reduced by the time since `start`, so that several steps
+    /// can share the user's timeout.
     pub(crate) fn since(&self, start: Instant) -> Connection {
         let timeout = self.timeout.map(|timeout| timeout.saturating_sub(start.elapsed()));
         Connection { timeout, ..self.clone() }
@@ -331,7 +343,7 @@ impl Connection {
         &self.inner.objects
     }
 
-    /// The folder for open calls.
+    /// Returns the folder in which calls are stored until their caller has received the outcome.
     pub(crate) fn journal(&self) -> Option<&Path> {
         self.journal.as_deref()
     }
@@ -348,7 +360,8 @@ impl Connection {
         lock(&self.inner.route).turn
     }
 
-    /// The open socket, or a new one to the first endpoint that fits. It tries each endpoint once.
+    /// Returns the open link, or opens one to the next endpoint that answers and has the right
+    /// genesis. Each endpoint is tried once.
     pub(crate) async fn link(&self) -> Result<Arc<Link>> {
         if let Some(link) = self.current() {
             return Ok(link);
@@ -387,11 +400,12 @@ impl Connection {
         lock(&self.inner.route)
             .link
             .clone()
-            .filter(|link| link.socket.is_open() && self.fits(link.genesis))
+            .filter(|link| link.socket.is_open() && self.accepts_genesis(link.genesis))
     }
 
-    /// Advances before the endpoint is tried, so that callers with short timeouts get past one that
-    /// never answers.
+    /// Returns the endpoint to try, and advances the index to the next endpoint. The index advances
+    /// before the attempt is made. Otherwise a caller with a short timeout, whose attempt is
+    /// cancelled, would retry the same silent endpoint for ever.
     fn next_endpoint(&self) -> (usize, &Uri) {
         let mut route = lock(&self.inner.route);
         let index = route.next;
@@ -405,7 +419,7 @@ impl Connection {
         let info =
             round::within_rate_limit(|| socket.call("smt_nodeInfo", &no_params, None)).await?;
         let genesis = digest_field(&info, "genesis_hash")?;
-        if !self.fits(genesis) {
+        if !self.accepts_genesis(genesis) {
             return Err(Error::new(
                 "wrong_network",
                 format!("it belongs to another network, with genesis {genesis}"),
@@ -429,8 +443,9 @@ impl Connection {
         Ok(route.link.insert(Arc::new(link)).clone())
     }
 
-    /// Goes on to the next endpoint, unless another caller has done so. The old socket closes when
-    /// its calls have their replies, and its watches then move.
+    /// Drops the current link, so that the next call connects to the next endpoint. Does nothing if
+    /// another caller has already failed over since `turn`. The old socket closes once its calls
+    /// have their replies, and its watches then move to the new one.
     fn leave(&self, turn: u64) {
         let mut route = lock(&self.inner.route);
         if route.turn == turn {
@@ -438,7 +453,7 @@ impl Connection {
         }
     }
 
-    /// Leaves the endpoint of this `turn`, if there is another one.
+    /// Fails over from the endpoint that was in use at `turn`, unless it is the only one.
     pub(crate) fn fail_over(&self, turn: u64) {
         if self.endpoint_count() > 1 {
             self.leave(turn);
@@ -453,14 +468,14 @@ impl Connection {
         self.inner.genesis.or(self.inner.network.get().map(Network::hash))
     }
 
-    fn fits(&self, genesis: Digest) -> bool {
+    fn accepts_genesis(&self, genesis: Digest) -> bool {
         self.expected().is_none_or(|expected| expected == genesis)
     }
 
     async fn fetch_network(&self) -> Result<Network> {
         let network = self.download_network().await?;
-        // A signature names only the network's number, and the endpoint could make up a genesis
-        // with any number.
+        // Do not trust an endpoint's genesis outside development. A signature names only the
+        // network's number, and the endpoint could make up a genesis with any number.
         if self.inner.genesis.is_none() && !network.is_development() {
             let text = "this is no development network, so the connection must name its genesis. \
                         Get the hash from a source that you trust, not from an endpoint, and use \
@@ -472,8 +487,9 @@ impl Connection {
 
     async fn download_network(&self) -> Result<Network> {
         let link = self.link().await?;
-        // The endpoint must not choose the kind of this error: `pay` passes it on, and it could be
-        // `paid`.
+        // Report any error as `bad_reply`, so that the endpoint cannot choose the error's kind.
+        // `pay` passes this error on to the user. A dishonest endpoint could otherwise return the
+        // kind `paid`, and the user would believe that the payment was made.
         let socket = &link.socket;
         let ask = |params: Value| async move {
             let reply = socket.call("smt_getGenesis", &params, None).await;
@@ -496,7 +512,7 @@ impl Connection {
     }
 }
 
-/// Shows no path of a URL, which may hold a token.
+/// Omits the paths of URLs, because they may hold a token.
 impl fmt::Debug for Connection {
     fn fmt(&self, to: &mut fmt::Formatter) -> fmt::Result {
         let endpoints: Vec<_> = self.inner.endpoints.iter().map(host).collect();
@@ -507,17 +523,18 @@ impl fmt::Debug for Connection {
     }
 }
 
-/// What happens between two attempts.
+/// The backoff between attempts.
 #[derive(Default)]
 pub(crate) struct Retry {
     pause_ms: u64,
 }
 
 impl Retry {
-    /// Leaves the endpoint of this `turn` if another may do better, and pauses, for longer each
-    /// time.
+    /// Handles a failed attempt. If another endpoint may not return this error, it fails over from
+    /// the endpoint that was in use at `turn`. It then sleeps for the time that the endpoint asked
+    /// for, or else for an exponential backoff with jitter.
     pub(crate) async fn after(&mut self, connection: &Connection, turn: u64, error: &Error) {
-        if error.is(ELSEWHERE) {
+        if error.is(FAILOVER_KINDS) {
             connection.leave(turn);
         }
         self.pause_ms = (2 * self.pause_ms).clamp(PAUSE_MS_MIN, PAUSE_MS_MAX);
@@ -531,7 +548,7 @@ fn closed() -> Error {
     Error::new("closed", "the connection was closed")
 }
 
-/// The part of a URL that is no secret.
+/// Returns the host and port of a URL, which are safe to print.
 fn host(url: &Uri) -> String {
     let host = url.host().unwrap_or_default();
     url.port().map_or(host.to_owned(), |port| format!("{host}:{port}"))

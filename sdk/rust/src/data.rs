@@ -1,21 +1,23 @@
-//! The types that programs take and answer.
+//! The types of programs' arguments and answers, and their conversion to and from CBOR.
 
 use crate::{Address, Cbor, Error, Prefix, Result};
 use ciborium::value::Integer;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// An argument or an answer. `prefix` is that of the network's addresses.
+/// A value that can be an argument or an answer. In both methods, `prefix` is the network's address
+/// prefix.
 pub trait Data: Send + Sync + 'static {
-    /// Turns it into CBOR.
+    /// Converts the value to CBOR.
     fn write(&self, prefix: Prefix) -> Result<Cbor>;
 
-    /// Fails if the value has another type.
+    /// Converts CBOR to a value. Fails if it has another type.
     fn read(value: Cbor, prefix: Prefix) -> Result<Self>
     where
         Self: Sized;
 }
 
-/// A byte string: a program's `Vec<u8>`. Without this wrapper, that is a list of numbers here.
+/// A byte string, which corresponds to a program's `Vec<u8>`. In this crate, a bare `Vec<u8>` would
+/// be encoded as a list of numbers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Bytes(pub Vec<u8>);
 
@@ -52,7 +54,7 @@ plain!(String => |value| value.as_str(), value.into_text().ok());
 plain!(Bytes => |value| value.0.as_slice(), value.into_bytes().ok().map(Bytes));
 plain!(char => |value| value.to_string(), value.as_text().and_then(|text| text.parse().ok()));
 plain!(f32 => |value| f64::from(*value), value.as_float().map(|wide| wide as f32));
-// A number beyond CBOR's integers is a string of 16 bytes, big-endian.
+// A number outside CBOR's integer range is encoded as a big-endian string of 16 bytes.
 plain!(u128, i128 => |value| Integer::try_from(*value).map_or_else(|_| Cbor::Bytes(value.to_be_bytes().into()), Cbor::Integer), match value {
     Cbor::Bytes(bytes) => bytes.try_into().ok().map(Self::from_be_bytes),
     other => integer(&other),
@@ -168,21 +170,21 @@ tuple!(10: A 0, B 1, C 2, D 3, E 4, F 5, G 6, H 7, I 8, J 9);
 tuple!(11: A 0, B 1, C 2, D 3, E 4, F 5, G 6, H 7, I 8, J 9, K 10);
 tuple!(12: A 0, B 1, C 2, D 3, E 4, F 5, G 6, H 7, I 8, J 9, K 10, L 11);
 
-/// Gives the fields of a record one by one, and then null.
+/// Returns a function that yields the fields of a record one by one, and null after the last.
 #[doc(hidden)]
 pub fn fields(record: Cbor) -> Result<impl FnMut() -> Cbor> {
     let mut fields = need(record.into_array().ok(), "record")?.into_iter();
     Ok(move || fields.next().unwrap_or(Cbor::Null))
 }
 
-/// The number of a variant, and its [`fields`].
+/// Decodes a variant into its number and its [`fields`].
 #[doc(hidden)]
 pub fn read_variant(value: Cbor, prefix: Prefix) -> Result<(u32, impl FnMut() -> Cbor)> {
     let mut next = fields(if value.is_array() { value } else { Cbor::Array(vec![value]) })?;
     Ok((u32::read(next(), prefix)?, next))
 }
 
-/// A variant is its number, or an array of its number and its fields.
+/// Encodes a variant as its number, or, if it has fields, as an array of its number and its fields.
 #[doc(hidden)]
 pub fn write_variant(number: u32, fields: &[&dyn Data], prefix: Prefix) -> Result<Cbor> {
     if fields.is_empty() {
@@ -192,9 +194,9 @@ pub fn write_variant(number: u32, fields: &[&dyn Data], prefix: Prefix) -> Resul
     }
 }
 
-/// Declares a struct or an enum that is [`Data`]. A struct reads fields that an older writer lacks
-/// as `None`, and skips those of a newer one. An enum ends with `_ => Unknown`, the variant that
-/// stands for those of a newer writer.
+/// Declares a struct or an enum that implements [`Data`] and tolerates other versions of the
+/// program. A struct reads missing fields as `None`, and skips extra ones. An enum ends with
+/// `_ => Unknown`, which names the variant for values that only a newer program knows.
 #[macro_export]
 macro_rules! data {
     (pub struct $name:ident { $(pub $field:ident: $type:ty,)* }) => {
@@ -263,8 +265,8 @@ pub(crate) fn arguments(values: &[&dyn Data], prefix: Prefix) -> Result<Vec<u8>>
     Ok(bytes)
 }
 
-/// Appends a value. ciborium alone would shorten floats, but programs take eight bytes, and one
-/// pattern of "not a number".
+/// Appends the CBOR of `value`. Floats are written by hand, because ciborium would shorten them,
+/// and programs accept only eight bytes and one bit pattern for NaN.
 fn encode(value: &Cbor, to: &mut Vec<u8>) {
     match value {
         Cbor::Float(number) => {

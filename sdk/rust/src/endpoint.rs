@@ -1,4 +1,4 @@
-//! What the rules for payments ask of a node, whatever carries the request.
+//! The requests that the payment logic makes to a node, independent of the transport.
 
 use crate::error::unreadable;
 use crate::{Address, Result};
@@ -7,17 +7,19 @@ use serde_json::{Value, json};
 use smt_types::{Canonical, PaymentId, Seq, ShardAddress, SignedPayment};
 use std::time::Duration;
 
-/// Longest time that one submission waits at a node. A node that holds a payment back is then left
-/// for the next.
+/// The longest time that one submission waits at a node. The limit lets the client fail over from a
+/// node that withholds a payment.
 const WAIT_MAX: Duration = Duration::from_secs(5);
 
-/// Answers requests. Nothing that it says about money is believed without a receipt or a proof.
+/// A node, or a set of nodes, that answers queries. It is untrusted: no claim about money is
+/// believed without a receipt or a proof.
 pub trait Endpoint: Sync {
     /// Makes one attempt, and returns the reply's `result`.
     fn ask<'a>(&'a self, query: Query<'a>) -> BoxFuture<'a, Result<Value>>;
 
-    /// The last answer was of no use, so go on to another node if there is one. Returns whether it
-    /// is worth asking again after an answer that is wrong, or that claims to be permanent.
+    /// Fails over to another node, if there is one, because the last answer was unusable. Returns
+    /// whether it is worth asking again after a wrong answer or an error that claims to be
+    /// permanent.
     fn fail_over(&self) -> bool;
 }
 
@@ -28,13 +30,14 @@ pub enum Query<'a> {
     Account(Address),
     /// `smt_submitTransaction`, with the stage to wait for and the longest wait.
     Submit(&'a SignedPayment, Progress, Duration),
-    /// `smt_submitTransactions`, likewise.
+    /// `smt_submitTransactions`, with the stage to wait for and the longest wait.
     SubmitAll(&'a [SignedPayment], Progress, Duration),
     /// `smt_getReceipt`.
     Receipt(PaymentId),
     /// `smt_getOutcome`, with the object that was paid and the longest wait.
     Outcome(PaymentId, Address, Duration),
-    /// `smt_getPayerReceipts`, with the seq above the first one and the most receipts.
+    /// `smt_getPayerReceipts`, with an exclusive upper bound on the seq and the maximum number of
+    /// receipts.
     PayerReceipts(Address, Seq, u64),
     /// `smt_getProof`.
     Proof(Address),
@@ -87,25 +90,25 @@ impl Query<'_> {
     }
 }
 
-/// The stages on a payment's way, in order.
+/// The stages that a payment passes through, in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Progress {
-    /// A replica has it.
+    /// A replica has received the payment.
     Received,
-    /// A quorum has voted for it.
+    /// A quorum has voted for the payment.
     Certified,
-    /// It is paid, irrevocably.
+    /// The payment is irrevocably paid.
     Final,
-    /// A cut of the payer's shard has it.
+    /// A cut of the payer's shard includes the payment.
     Snapshotted,
-    /// The payee can spend it.
+    /// The payee can spend the money.
     Credited,
-    /// A proof of the network's state covers it. A submission cannot wait for this stage.
+    /// A proof of the network's state covers the payment. A submission cannot wait for this stage.
     Proven,
 }
 
 impl Progress {
-    /// The node's word for it.
+    /// The name of this stage in the node's API.
     pub fn word(self) -> &'static str {
         match self {
             Progress::Received => "received",
@@ -117,7 +120,8 @@ impl Progress {
         }
     }
 
-    /// Reads the node's word for a stage. `incoming` is the payee's word for `final`.
+    /// Parses the name of a stage in the node's API. `incoming` is the name for `final` on the
+    /// payee's side.
     pub fn parse(word: &str) -> Option<Progress> {
         use Progress::{Certified, Credited, Final, Proven, Received, Snapshotted};
         let all = [Received, Certified, Final, Snapshotted, Credited, Proven];
@@ -125,13 +129,14 @@ impl Progress {
     }
 }
 
-/// Decodes canonical bytes in hex, at most `max` of them. `name`: the field, for the error.
+/// Decodes a value from the hex of its canonical bytes, of which there may be at most `max`. `name`
+/// is the field's name, for the error message.
 pub(crate) fn decode<T: Canonical>(text: &Value, name: &str, max: usize) -> Result<T> {
     let bytes = text.as_str().and_then(|text| hex::decode(text).ok());
     bytes.and_then(|bytes| T::from_bytes(&bytes, max).ok()).ok_or_else(|| unreadable(name))
 }
 
-/// A list in a reply, of at most `max` items.
+/// Returns the list in the field `name` of a reply. Fails if it has more than `max` items.
 pub(crate) fn list<'a>(reply: &'a Value, name: &str, max: usize) -> Result<&'a [Value]> {
     reply[name]
         .as_array()

@@ -4,29 +4,29 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use std::str::FromStr;
 
-/// Most characters that an error keeps of one of the endpoint's texts.
+/// The maximum number of characters that an error keeps of each text from the endpoint.
 const TEXT_CHARACTERS_MAX: usize = 2_000;
 
-/// Most details that an error keeps.
+/// The maximum number of details that an error keeps.
 const DETAILS_MAX: usize = 32;
 
 /// The result of a call.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
-/// A call has failed.
+/// The error of a failed call.
 #[derive(Clone, Debug, Default, PartialEq, Eq, thiserror::Error)]
 #[error("{message} ({kind})")]
 pub struct Error {
-    /// Act on this: the program's own word if [`refused`](Self::refused), otherwise one of the node
-    /// or of this client.
+    /// The machine-readable kind, which your code should match on. If [`refused`](Self::refused) is
+    /// set, the program chose it. Otherwise it comes from the node or from this client.
     pub kind: String,
-    /// For people.
+    /// A description for people.
     pub message: String,
-    /// The same call can succeed later.
+    /// Whether the same call can succeed later.
     pub retryable: bool,
-    /// The object's program has refused the call, and has chosen the kind.
+    /// Whether the object's program refused the call, and so chose the kind.
     pub refused: bool,
-    /// Values for programs. An operation that has run names its `ordinal`.
+    /// Machine-readable details. If the operation has run, they include its `ordinal`.
     pub details: BTreeMap<String, String>,
     /// The stage that a payment has reached.
     pub stage: Option<String>,
@@ -45,7 +45,7 @@ impl Error {
     }
 
     /// An error that is retryable.
-    pub(crate) fn passing(kind: &str, message: impl Into<String>) -> Error {
+    pub(crate) fn transient(kind: &str, message: impl Into<String>) -> Error {
         Error { retryable: true, ..Error::new(kind, message) }
     }
 
@@ -77,7 +77,7 @@ pub(crate) fn check(reply: &Value) -> Result<()> {
     })
 }
 
-/// Reads a text or a number of a reply.
+/// Parses the field `name` of a reply, which may be a JSON string or number.
 pub(crate) fn field<T: FromStr>(reply: &Value, name: &str) -> Result<T> {
     let found = match &reply[name] {
         Value::String(text) => text.parse().ok(),
@@ -110,10 +110,10 @@ pub(crate) fn digest_field(reply: &Value, name: &str) -> Result<smt_types::Diges
     reply[name].as_str().and_then(smt_types::Digest::from_hex).ok_or_else(|| unreadable(name))
 }
 
-/// The endpoint has sent something that no honest node sends. The client tries again at the next
+/// Returns the error for a reply that no honest node sends. The client then retries at the next
 /// endpoint.
 pub(crate) fn bad_reply(why: impl Into<String>) -> Error {
-    Error::passing("bad_reply", why)
+    Error::transient("bad_reply", why)
 }
 
 pub(crate) fn unreadable(name: &str) -> Error {

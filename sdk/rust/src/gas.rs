@@ -1,4 +1,4 @@
-//! Reads a balance of gas, and tells what a call would cost (`docs/build/gas.md`).
+//! Reads gas balances, and simulates calls to find their cost (`docs/build/gas.md`).
 
 use crate::call::check_length;
 use crate::connection::{Link, PATIENCE};
@@ -13,15 +13,15 @@ use std::sync::Arc;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Gas {
-    /// Whose gas it is: the address itself, or the object that has created it.
+    /// The owner of the gas: the address itself, or the object that created it.
     pub sponsor: Address,
-    /// What is left.
+    /// The remaining gas.
     pub balance: u64,
-    /// The part of the balance that guests cannot use.
+    /// The part of the balance that is reserved for members. Guests cannot use it.
     pub kept: u64,
-    /// How much gas a second the sponsor spends on each member.
+    /// The gas per second that the sponsor allows each member.
     pub member_rate: u64,
-    /// How much it spends on all guests together.
+    /// The gas per second that the sponsor allows all guests together.
     pub guests_rate: u64,
 }
 
@@ -29,11 +29,11 @@ pub struct Gas {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Simulation<T> {
-    /// Its answer, or why it would fail.
+    /// The call's answer, or the error with which it would fail.
     pub answer: Result<T>,
-    /// The fuel that it would use.
+    /// The fuel that the call would use.
     pub fuel: u64,
-    /// The gas that it would cost on a network with prices.
+    /// The gas that the call would cost on a network with prices.
     pub gas: u64,
     /// The price of that gas in base units; 0 without prices.
     pub price: u64,
@@ -59,8 +59,8 @@ impl Connection {
 }
 
 impl SharedObject {
-    /// Tries a call of [`change`](Self::change) as the client's signer, which logs in for it. This
-    /// changes nothing and costs nothing.
+    /// Simulates a call of [`change`](Self::change) by the client's signer, which logs in for this
+    /// purpose. A simulation changes nothing and costs nothing.
     pub async fn simulate<T: Data>(
         &self,
         method: u32,

@@ -1,4 +1,4 @@
-//! An account's history, and the payments that arrive there.
+//! An account's history, and the stream of payments that it receives.
 
 use crate::connection::{PATIENCE, Retry};
 use crate::endpoint::{Query, list};
@@ -11,16 +11,16 @@ use std::collections::VecDeque;
 use std::time::Duration;
 use tokio::time::{self, Instant};
 
-/// Most entries of a page.
+/// The maximum number of entries in a page.
 const PAGE_ENTRIES_MAX: usize = 100;
 
-/// Longest cursor that is accepted, in bytes.
+/// The maximum length of a cursor, in bytes.
 const CURSOR_BYTES_MAX: usize = 256;
 
-/// Pause after a page without entries.
+/// The pause before polling again after an empty page.
 const POLL: Duration = Duration::from_millis(500);
 
-/// How often each endpoint has to say `pruned` before a stream ends.
+/// A stream ends once it has received the error `pruned` this many times per endpoint in a row.
 const PRUNED_TRIES: usize = 3;
 
 /// An account's side of a payment.
@@ -32,7 +32,7 @@ pub enum Direction {
     Out,
 }
 
-/// An entry of an account's history. It is the endpoint's word: nothing here is verified.
+/// An entry of an account's history, as the endpoint reports it. Nothing here is verified.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct HistoryEntry {
@@ -42,7 +42,7 @@ pub struct HistoryEntry {
     pub direction: Direction,
     /// The other account.
     pub counterparty: Address,
-    /// Base units.
+    /// The amount, in base units.
     pub amount: u64,
     /// The fee that the account has paid beside the amount.
     pub fee: u64,
@@ -50,79 +50,82 @@ pub struct HistoryEntry {
     pub seq: u64,
     /// The payer's note, or its call of an object's method.
     pub memo: Vec<u8>,
-    /// The stage on the account's side.
+    /// The stage that the payment has reached, as seen from this account's shard.
     pub stage: String,
-    /// The epoch of the account's shard that has it.
+    /// The epoch in which the account's shard included the entry.
     pub epoch: Option<u64>,
     /// Whether it is an object's reply that returns money.
     pub returned: bool,
     /// Why the object returns the money, if it has refused the payment.
     pub refusal: Option<Refusal>,
-    /// Whether it is no payment, but the fees that a fee account has collected in an epoch.
+    /// Whether the entry records the fees that a fee account collected in an epoch, rather than a
+    /// payment.
     pub collected: bool,
-    /// Its position, for [`Connection::incoming`].
+    /// The entry's position in the history, for [`Connection::incoming`].
     pub cursor: String,
 }
 
 impl Connection {
-    /// Verifies a receipt of either kind against the connection's genesis, and returns what it
-    /// proves. Fails with `bad_receipt`.
+    /// Verifies a receipt against the connection's genesis, and returns the payment that it proves.
+    /// Fails with `bad_receipt`. The receipt may be a payment's own receipt, or a history receipt,
+    /// which proves a record in a shard's history.
     ///
-    /// The receipt of a payment to an object does not prove that the object has accepted it. That
-    /// takes the receipt of the reply.
+    /// The receipt of a payment to an object does not prove that the object has accepted the
+    /// payment. Only the receipt of the object's reply proves that.
     pub async fn verify_receipt(&self, receipt: &[u8]) -> Result<Payment> {
         self.while_open(self.network()).await?.verify_receipt(receipt)
     }
 
-    /// An account's history as the endpoint tells it, newest first. Pages are fetched as they are
-    /// read. An error is the last item.
+    /// Streams an account's history as the endpoint reports it, newest first. Pages are fetched on
+    /// demand. The stream ends after an error.
     pub fn history(&self, address: Address) -> Watch<HistoryEntry> {
         let connection = self.clone();
-        // The state: `None` at the end, otherwise the cursor of the next page, if it is not the
-        // first.
+        // The state is `None` at the end, `Some(None)` before the first page, and otherwise holds
+        // the next page's cursor.
         let pages = stream::try_unfold(Some(None), move |before: Option<Option<String>>| {
             let connection = connection.clone();
             async move {
                 let Some(before) = before else { return Ok::<_, Error>(None) };
-                let page = connection.older(address, before).await?;
+                let page = connection.fetch_older_page(address, before).await?;
                 Ok(Some((stream::iter(page.entries.into_iter().map(Ok)), page.next.map(Some))))
             }
         });
         Watch::new(pages.try_flatten())
     }
 
-    /// The payments to an account, oldest first and without end. Each comes with its receipt
+    /// Streams the payments to an account, oldest first and without end. Each payment's receipt is
     /// verified.
     ///
-    /// It begins after the payment with the [`cursor`](Payment::cursor) `after`, or with the oldest
-    /// that the endpoint has. Store a payment's cursor once you have handled it, and ignore ids
-    /// that you have seen: a payment can come twice. It has the payments of keys and of objects,
-    /// but neither returned money nor collected fees. An endpoint cannot invent a payment, but it
-    /// can hide one.
+    /// The stream begins after the payment whose [`cursor`](Payment::cursor) is `after`, or with
+    /// the oldest payment that the endpoint has. Store a payment's cursor once you have handled it,
+    /// and ignore ids that you have seen, because a payment can be delivered twice. The stream
+    /// includes payments from keys and from objects, but neither returned money nor collected fees.
+    /// An endpoint cannot invent a payment, but it can hide one.
     ///
     /// # Errors
-    /// A retryable error comes for each half minute in which no endpoint serves the stream, which
-    /// then goes on where it was. Any other error is the last item: `pruned` if the endpoints have
-    /// deleted what comes next.
+    /// The stream yields a retryable error for each half minute in which no endpoint serves it, and
+    /// then resumes where it was. Any other error ends the stream. The error is `pruned` if the
+    /// endpoints have deleted the next entries.
     pub fn incoming(&self, address: Address, after: Option<&str>) -> Watch<Payment> {
         let after = after.unwrap_or_default().to_owned();
         let inbox = Inbox { connection: self.clone(), address, after, page: Page::default() };
         Watch::new(stream::unfold(Some(inbox), |inbox| async move {
             let mut inbox = inbox?;
             let item = inbox.connection.clone().while_open(inbox.next()).await;
-            let goes_on = item.as_ref().err().is_none_or(|error| error.retryable);
-            Some((item, goes_on.then_some(inbox)))
+            let continues = item.as_ref().err().is_none_or(|error| error.retryable);
+            Some((item, continues.then_some(inbox)))
         }))
     }
 
-    async fn older(&self, address: Address, before: Option<String>) -> Result<Page> {
+    async fn fetch_older_page(&self, address: Address, before: Option<String>) -> Result<Page> {
         let mut params = json!({ "address": address.to_string() });
         if let Some(before) = &before {
             params["before"] = json!(before);
         }
         let read = |reply| {
             let page = Page::read(&reply)?;
-            // Otherwise an endpoint could lead the reader in circles.
+            // Require descending cursors, because an endpoint could otherwise lead the reader in
+            // circles.
             let descends = before.iter().chain(page.cursors()).is_sorted_by(|a, b| a > b)
                 && before.iter().chain(&page.next).is_sorted_by(|a, b| a > b);
             if descends {
@@ -198,9 +201,9 @@ fn cursor(reply: &Value, name: &str) -> Result<String> {
 struct Inbox {
     connection: Connection,
     address: Address,
-    /// Everything up to here is delivered.
+    /// The cursor up to which all payments have been delivered.
     after: String,
-    /// What is left of the last page.
+    /// The unprocessed entries of the last page.
     page: Page,
 }
 
@@ -223,14 +226,16 @@ impl Inbox {
                 Ok(None) => continue,
                 Err(error) => error,
             };
-            // The page itself may be the lie, so it is fetched again.
+            // Discard the page and fetch it again, because the endpoint may have forged its
+            // entries.
             let unproven = std::mem::take(&mut self.page).entries.pop_front();
             pruned = if error.is(&["pruned"]) { pruned + 1 } else { 0 };
             if pruned >= PRUNED_TRIES * self.connection.endpoint_count() {
-                return Err(gone(unproven));
+                return Err(pruned_error(unproven));
             }
             if failing_since.get_or_insert_with(Instant::now).elapsed() > PATIENCE {
-                // A node never accepts a cursor that none has made.
+                // The error `invalid_params` means that no node has issued our cursor. Retrying
+                // cannot help, so this error ends the stream.
                 return Err(Error { retryable: !error.is(&["invalid_params"]), ..error });
             }
             self.connection.fail_over(turn);
@@ -238,11 +243,12 @@ impl Inbox {
         }
     }
 
-    /// Handles one entry, or fetches a page.
+    /// Processes the next entry, or fetches a page if there is none. Returns the verified payment
+    /// if the entry is an incoming one.
     async fn step(&mut self, network: &Network) -> Result<Option<Payment>> {
         let Some(entry) = self.page.entries.front() else {
             self.after = self.page.next.take().unwrap_or_default().max(self.after.clone());
-            self.page = self.newer().await?;
+            self.page = self.fetch_newer_page().await?;
             if self.page.entries.is_empty() {
                 time::sleep(POLL).await;
             }
@@ -258,7 +264,7 @@ impl Inbox {
         Ok(payment)
     }
 
-    async fn newer(&self) -> Result<Page> {
+    async fn fetch_newer_page(&self) -> Result<Page> {
         let params = json!({ "address": self.address.to_string(), "after": self.after });
         let page = Page::read(&self.connection.call("smt_getAccountHistory", &params).await?)?;
         let ascends = [&self.after].into_iter().chain(page.cursors()).is_sorted_by(|a, b| a < b);
@@ -286,14 +292,15 @@ impl Inbox {
         Ok(Payment { cursor: Some(entry.cursor.clone()), ..payment })
     }
 
-    /// An object's payment, as a history receipt of the payee's shard proves it.
+    /// Fetches and verifies a payment that an object has made. Such a payment arrives as a credit,
+    /// so it is proven by a receipt for that credit in the history of the payee's shard.
     async fn credited(&self, network: &Network, id: &str) -> Result<Payment> {
         let params = json!({ "id": id, "address": self.address.to_string() });
         let receipt =
             hex_field(&self.connection.call("smt_getHistoryReceipt", &params).await?, "receipt")?;
         let (header, credit) = network.credit(&receipt)?;
-        let is_its = credit.id == id && credit.payer.raw().is_object() && !credit.is_reply();
-        let has_arrived = is_its && header.shard.contains(&self.address.raw());
+        let is_expected = credit.id == id && credit.payer.raw().is_object() && !credit.is_reply();
+        let has_arrived = is_expected && header.shard.contains(&self.address.raw());
         if has_arrived {
             Ok(credit)
         } else {
@@ -302,9 +309,9 @@ impl Inbox {
     }
 }
 
-/// The error that ends a stream. `unproven`: the entry whose receipt is missing, unless the history
-/// itself is.
-fn gone(unproven: Option<HistoryEntry>) -> Error {
+/// Returns the `pruned` error that ends a stream. `unproven` is the entry whose receipt was
+/// deleted, or `None` if the history itself was deleted.
+fn pruned_error(unproven: Option<HistoryEntry>) -> Error {
     let Some(HistoryEntry { id, cursor, .. }) = unproven else {
         let text = "the endpoints have deleted entries after this cursor. Use a node with a \
                     longer history, or start again without a cursor and ignore the ids that you \

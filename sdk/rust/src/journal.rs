@@ -1,24 +1,29 @@
-//! Stores every payment that a wallet signs before it is sent. Each account has one directory per
-//! network (see [`folder`]).
+//! The journal, which stores every payment that a wallet signs before it is sent. Each account has
+//! one directory per network (see [`folder`]).
+//!
+//! A payment's *seq* is its sequence number in the payer's account. Its *outcome* is proven: it is
+//! either *paid*, or *dead* because its seq was settled without it. A payment is *open* until a
+//! caller has received that outcome. A running call *claims* an open payment, so that other calls
+//! leave it alone.
 //!
 //! | file | content |
 //! | --- | --- |
 //! | `lock` | empty; locked while a seq is chosen and signed |
 //! | `<seq>.payment` | the signed payment in hex, and on a second line its idempotency key in hex, if it has one |
-//! | `<seq>.receipt`, `<seq>.dead` | its outcome: the verified receipt, or what a seq proof has shown in its place |
+//! | `<seq>.receipt`, `<seq>.dead` | the outcome: the verified receipt, or what a seq proof shows to have taken the seq |
 //! | `<seq>.reply` | for a payment to an object, the verified receipt of the object's reply |
 //! | `<seq>.certified`, `<seq>.accepted` | empty; see [`Note`] |
 //! | `<seq>.imported` | empty; the payment may have been signed elsewhere, with an idempotency key that this journal does not know |
-//! | `open/<seq>` | empty; exists until a caller has received the outcome. The call that will receive it holds a lock on it |
-//! | `keys/<hash of an idempotency key>` | the seq of its payment. If that is dead, the next one is in `<hash>-1`, and so on |
+//! | `open/<seq>` | empty; this *mark* exists while the payment is open. A call claims the payment by locking it |
+//! | `keys/<hash of an idempotency key>` | the seq of the key's payment. If that payment is dead, the next one is in `<hash>-1`, and so on |
 //! | `searched` | what searches for idempotency keys have proven about the account's seqs |
-//! | `last` | the seq of a recent payment with an outcome: where the search for the next seq starts |
+//! | `last` | the seq of a recent payment with an outcome, where the search for the next seq starts |
 //! | `packs/<random name>` | the contents of payments, receipts or keys that were written together; their own files only point here |
 //!
-//! The rule: **a seq is used once, and an idempotency key has one payment that is not dead.** Only
-//! `last` and `searched` are ever replaced. Creating any other file fails if the name exists, so
-//! two processes cannot both succeed even without the lock. With the lock, the second one waits and
-//! takes the next seq. A payment is sent only after its file and that of its key are durable.
+//! The invariant: **a seq is used once, and an idempotency key has one payment that is not dead.**
+//! Only `last` and `searched` are ever replaced. Creating any other file fails if the name exists,
+//! so two processes cannot both succeed even without the lock. With the lock, the second one waits
+//! and takes the next seq. A payment is sent only after its file and its key's file are durable.
 //!
 //! Paying reads only the open payments and those from `last` on, so its cost does not grow with the
 //! journal.
@@ -42,16 +47,16 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Longest idempotency key, in bytes.
+/// The maximum length of an idempotency key, in bytes.
 pub const MAX_KEY_BYTES: usize = 255;
 
-/// Longest payment file: two lines of hex.
+/// The maximum size of a payment file, in bytes. The file has two lines of hex.
 const PAYMENT_FILE_BYTES_MAX: usize = 2 * (MAX_PAYMENT_BYTES + MAX_KEY_BYTES) + 4;
 
-/// Longest file with a seq or a fate.
+/// The maximum size of a file that holds a seq or a `Fate`, in bytes.
 const SHORT_FILE_BYTES_MAX: usize = 64;
 
-/// Pause between attempts to lock.
+/// The pause between attempts to lock the account.
 const LOCK_PAUSE: Duration = Duration::from_millis(10);
 
 type Result<T> = std::result::Result<T, JournalError>;
@@ -61,17 +66,17 @@ type Result<T> = std::result::Result<T, JournalError>;
 pub struct Entry {
     /// The bytes to send.
     pub signed: SignedPayment,
-    /// Its idempotency key.
+    /// The payment's idempotency key, if it has one.
     pub key: Option<String>,
 }
 
 impl Entry {
-    /// Its seq.
+    /// The payment's seq.
     pub fn seq(&self) -> Seq {
         self.signed.payment.seq
     }
 
-    /// Its id.
+    /// The payment's id.
     pub fn id(&self) -> PaymentId {
         self.signed.payment.id()
     }
@@ -80,11 +85,11 @@ impl Entry {
 /// What is proven about a recorded payment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
-    /// Nothing: it may be paid, or may be paid later.
+    /// Nothing is proven. The payment may already be paid, or may be paid later.
     Signed,
-    /// Its seq is settled without it, so it will never be applied.
+    /// The seq was settled without this payment, so it will never be applied.
     Dead,
-    /// The journal has its verified receipt.
+    /// The journal has the payment's verified receipt.
     Paid,
 }
 
@@ -93,12 +98,14 @@ pub enum State {
 pub struct Note {
     /// What is proven.
     pub state: State,
-    /// Whether no caller has received the outcome.
+    /// Whether the payment is open, which means that no caller has received its outcome.
     pub is_open: bool,
-    /// Whether an endpoint has said that a quorum has voted for it. No decision depends on that.
+    /// Whether an endpoint has reported that a quorum voted for the payment. This is unverified,
+    /// and no decision depends on it.
     pub is_certified: bool,
     /// Whether a caller that did not wait for the outcome was told that the payment is on its way.
-    /// Once this payment is paid, an equal request is a second payment.
+    /// If so, a later request with the same payee, amount and memo is not a retry. Once this
+    /// payment is paid, that request makes a second payment.
     pub is_accepted: bool,
 }
 
@@ -121,9 +128,9 @@ pub enum JournalError {
     /// The payment belongs to another network or account.
     #[error("the payment belongs to network {network}, account {payer}, not to this journal")]
     Foreign {
-        /// Its network.
+        /// The payment's network.
         network: NetworkId,
-        /// Its payer, hex.
+        /// The payment's payer, in hex.
         payer: String,
     },
     /// A file has invalid content.
@@ -139,7 +146,7 @@ pub enum JournalError {
     Version {
         /// The network's directory.
         path: PathBuf,
-        /// Its version.
+        /// The journal's format version.
         found: u32,
         /// The version that this release reads.
         known: u32,
@@ -157,7 +164,7 @@ pub enum JournalError {
     },
 }
 
-/// An account's payments in one network, as one call sees them.
+/// One call's handle to an account's payments in one network.
 #[derive(Clone, Debug)]
 pub struct Journal {
     store: Store,
@@ -168,7 +175,8 @@ pub struct Journal {
     claims: Arc<Mutex<Vec<Lock>>>,
 }
 
-/// The journal while only this call may sign for the account. Dropping it releases the lock.
+/// The journal with the account's lock held, so that only this call may sign for the account.
+/// Dropping it releases the lock.
 #[derive(Debug)]
 pub struct LockedJournal {
     journal: Journal,
@@ -176,7 +184,8 @@ pub struct LockedJournal {
 }
 
 impl Journal {
-    /// The journal in a network's directory. The first payment creates it.
+    /// Opens the journal of `payer` in a network's directory. Its files are created with the first
+    /// payment.
     pub fn open(network_dir: &Path, network: NetworkId, payer: Address) -> Journal {
         Journal::within(&Store::on_disk(network_dir), network, payer)
     }
@@ -215,14 +224,17 @@ impl Journal {
 
     /// The payments whose outcome no caller has received, in seq order.
     pub fn open_entries(&self) -> Result<Vec<Entry>> {
-        // A crash may have left a mark without a payment.
+        // Skip a mark in `open/` that has no payment file, which a crash can leave behind.
         self.listed("open", "")?.into_iter().filter_map(|seq| self.entry(seq).transpose()).collect()
     }
 
-    /// The payments that decide on the next seq: the open ones, and the newest.
+    /// Returns the states of the payments that determine the next seq: the open ones, and those
+    /// from `last` on.
     pub fn recent(&self) -> Result<BTreeMap<Seq, State>> {
         let mut recent = BTreeMap::new();
-        // `last` is written before a mark is removed. Read in this order, no payment escapes both.
+        // List `open/` first, and read the file `last` afterwards. A concurrent call that closes a
+        // payment writes `last` first, and then removes the payment's mark from `open/`. So in this
+        // order we see every payment in at least one of the two places.
         for seq in self.listed("open", "")? {
             if self.has(&file(seq, "payment"))? {
                 recent.insert(seq, self.state(seq)?);
@@ -283,7 +295,9 @@ impl Journal {
 
     /// The payments with these idempotency keys, except for dead ones.
     pub(crate) fn by_keys(&self, keys: &[&str]) -> Result<Vec<Entry>> {
-        // A payment is open until its key has a file. Read in this order, it cannot escape both.
+        // Read the open payments first, and the files in `keys/` afterwards. A payment stays open
+        // until its idempotency key has a file. So in this order we see every payment in at least
+        // one of the two places.
         let open =
             self.open_entries()?.into_iter().filter_map(|entry| Some((entry.key.clone()?, entry)));
         let (mut open, mut found) = (open.collect::<BTreeMap<_, _>>(), Vec::new());
@@ -312,12 +326,14 @@ impl Journal {
         self.read(&file(seq, "reply"), MAX_HISTORY_RECEIPT_BYTES)
     }
 
-    /// Stores a receipt that is verified to be that of the object's reply to the payment at `seq`.
-    pub(crate) fn replied(&self, seq: Seq, receipt: &[u8]) -> Result<()> {
+    /// Stores the receipt of the object's reply to the payment at `seq`. The caller must have
+    /// verified it.
+    pub(crate) fn store_reply(&self, seq: Seq, receipt: &[u8]) -> Result<()> {
         self.create(&file(seq, "reply"), receipt).map(drop)
     }
 
-    /// What took `seq`, if its payment is dead.
+    /// If the payment recorded at `seq` is dead, returns how the seq was settled: it went to
+    /// another payment, or it became void.
     pub fn fate(&self, seq: Seq) -> Result<Option<Fate>> {
         let name = file(seq, "dead");
         let fate = self
@@ -331,8 +347,9 @@ impl Journal {
         self.store.path(&file(seq, part))
     }
 
-    /// Records that a caller has received the outcome: from now on an equal request is a second
-    /// payment. Without an outcome, records that the caller knows that the payment is on its way.
+    /// Records that a caller has received the outcome of the payment at `seq`, so that an equal
+    /// request now makes a second payment. If there is no outcome yet, this records that the caller
+    /// knows that the payment is on its way.
     pub fn reported(&self, seq: Seq) -> Result<()> {
         if self.state(seq)? == State::Signed {
             return self.create(&file(seq, "accepted"), b"").map(drop);
@@ -340,8 +357,8 @@ impl Journal {
         self.close(&[seq])
     }
 
-    /// Records that a caller has received the outcomes at these seqs. A payment without one stays
-    /// open.
+    /// Records that a caller has received the outcomes at `seqs`. A payment that has no outcome yet
+    /// stays open.
     pub(crate) fn close(&self, seqs: &[Seq]) -> Result<()> {
         let mut ended = BTreeMap::new();
         for &seq in seqs {
@@ -351,8 +368,8 @@ impl Journal {
         self.on("open", |store, _| store.remove(&ended.into_values().collect::<Vec<_>>()))
     }
 
-    /// Claims the open payment at `seq` while this journal or a clone of it exists. `false` if it
-    /// is claimed already, or not open.
+    /// Claims the open payment at `seq` for as long as this journal or a clone of it exists.
+    /// Returns `false` if the payment is already claimed, or is not open.
     pub fn claim(&self, seq: Seq) -> Result<bool> {
         let claim = self.on(&mark(seq), Store::try_lock)?;
         let is_free = claim.is_some();
@@ -365,9 +382,9 @@ impl Journal {
         Ok(self.on(&mark(seq), Store::try_lock)?.is_some())
     }
 
-    /// Completes the recording of payments, which a crash may have interrupted. After `Ok` they may
-    /// be sent.
-    pub(crate) fn secure(&self, entries: &[Entry]) -> Result<()> {
+    /// Syncs the files of recorded payments and writes the files of their idempotency keys, which a
+    /// crash may have left undone. After `Ok`, the payments may be sent.
+    pub(crate) fn make_durable(&self, entries: &[Entry]) -> Result<()> {
         let Some(first) = entries.first() else { return Ok(()) };
         self.on(&file(first.seq(), "payment"), Store::sync)?;
         let mut files = Vec::new();
@@ -388,7 +405,7 @@ impl Journal {
         Ok(())
     }
 
-    /// Notes an endpoint's word that the payment at `seq` is certified.
+    /// Records an endpoint's unverified report that the payment at `seq` is certified.
     pub(crate) fn certified(&self, seq: Seq) -> Result<()> {
         self.create(&file(seq, "certified"), b"").map(drop)
     }
@@ -398,14 +415,14 @@ impl Journal {
         self.create(&file(seq, "imported"), b"").map(drop)
     }
 
-    /// Whether the payment at `seq` is paid, and this journal knows its idempotency key or that it
-    /// has none.
+    /// Whether the payment at `seq` is paid and was not imported, so that this journal knows for
+    /// certain which idempotency key it has, if any.
     pub(crate) fn is_own_and_paid(&self, seq: Seq) -> Result<bool> {
         Ok(self.state(seq)? == State::Paid && !self.has(&file(seq, "imported"))?)
     }
 
-    /// Stores receipts that are verified to be those of the payments at their seqs. A payment's
-    /// receipts are equivalent; the first one stays.
+    /// Stores the receipts of the payments at the given seqs. The caller must have verified them.
+    /// All receipts of a payment are equivalent, so an existing one is kept.
     pub(crate) fn finish(&self, receipts: &[(Seq, Vec<u8>)]) -> Result<()> {
         self.create_all(
             &receipts
@@ -416,22 +433,25 @@ impl Journal {
         receipts.iter().map(|(seq, _)| *seq).max().map_or(Ok(()), |seq| self.advance(seq))
     }
 
-    /// Stores what is proven to have taken `seq` instead of its payment.
-    pub(crate) fn bury(&self, seq: Seq, fate: Fate) -> Result<()> {
+    /// Marks the payment at `seq` as dead. `fate` is stored with it, and is the proven reason: the
+    /// seq went to another payment, or it became void.
+    pub(crate) fn mark_dead(&self, seq: Seq, fate: Fate) -> Result<()> {
         self.create(&file(seq, "dead"), &fate.to_bytes())?;
         self.advance(seq)
     }
 
-    /// What searches have stored, if it is readable and has at most `max` bytes.
+    /// Returns the stored results of searches for idempotency keys, if the file is readable and has
+    /// at most `max` bytes.
     pub(crate) fn searched(&self, max: usize) -> Option<Vec<u8>> {
         self.read("searched", max).ok()?
     }
 
-    pub(crate) fn keep_searched(&self, bytes: &[u8]) -> Result<()> {
+    pub(crate) fn store_searched(&self, bytes: &[u8]) -> Result<()> {
         self.on("searched", |store, name| store.replace(name, bytes))
     }
 
-    /// The account's journals on the networks that this one continues, the most recent first.
+    /// Returns the account's journals on this network's predecessors, the most recent first. A
+    /// network has a predecessor if it was restarted from the state of an earlier network.
     pub(crate) fn ancestors(&self, genesis: &smt_types::Genesis) -> Vec<Journal> {
         let own = self.store.path("");
         let Some(networks) = own.ancestors().nth(2).filter(|dir| dir.is_dir()) else {
@@ -450,8 +470,12 @@ impl Journal {
         Journal::within(&Store::in_memory(), self.network, self.payer)
     }
 
-    /// The first file of an idempotency key that is absent, has the seq `own`, or has a payment
-    /// that is not dead. Returns it with its seq.
+    /// Finds the current file of an idempotency key. Returns the file's name, and the seq that the
+    /// file contains if it exists.
+    ///
+    /// A key gets a new file each time that its payment dies: `<hash>`, `<hash>-1` and so on. The
+    /// current file is the first whose payment is not dead. A file that contains the seq `own` is
+    /// never skipped, even if its payment is dead.
     fn key_file(&self, key: &str, own: Option<Seq>) -> Result<(String, Option<Seq>)> {
         let (mut name, mut dead) = (key_file(key), 0u64);
         loop {
@@ -463,8 +487,8 @@ impl Journal {
         }
     }
 
-    /// Raises `last`. If a slower process lowers it again, [`Journal::recent`] only has further to
-    /// search.
+    /// Raises the file `last` to `seq`. A slower process may lower it again, which is harmless:
+    /// [`Journal::recent`] then only has further to search.
     fn advance(&self, seq: Seq) -> Result<()> {
         if self.read_seq("last")? >= Some(seq) {
             return Ok(());
@@ -510,7 +534,7 @@ impl Journal {
         self.on(files.first().map_or("", |(name, _)| name), |store, _| store.create_all(files))
     }
 
-    /// Does something with a file, and names the file in the error.
+    /// Runs `act` on the file `name`, and adds the file's path to any error.
     fn on<T>(&self, name: &str, act: impl FnOnce(&Store, &str) -> io::Result<T>) -> Result<T> {
         act(&self.store, name)
             .map_err(|source| JournalError::File { path: self.store.path(name), source })
@@ -534,8 +558,8 @@ impl LockedJournal {
         Ok(self.record_all(slice::from_ref(&entry))?.pop().unwrap_or(entry))
     }
 
-    /// The same for payments in seq order, with the syncs of one. A crash may leave only the first
-    /// ones.
+    /// Records several payments, which must be in seq order, with only as many syncs as one payment
+    /// needs. A crash may leave only a prefix of them recorded.
     pub(crate) fn record_all(&self, entries: &[Entry]) -> Result<Vec<Entry>> {
         let (journal, mut marks, mut files, mut first_new) =
             (&self.journal, Vec::new(), Vec::new(), None);
@@ -552,8 +576,9 @@ impl LockedJournal {
             let key = entry.key.as_ref().map(|key| hex::encode(key) + "\n").unwrap_or_default();
             files.push((name, format!("{}\n{key}", hex::encode(entry.signed.to_bytes()))));
         }
-        // Open and claimed first: no crash hides a payment, and no other call takes it for a
-        // leftover. The marks share one lock.
+        // Mark the payments as open and claim them before writing their files. A crash then cannot
+        // leave a payment without a mark, and no other call can mistake a payment for abandoned.
+        // The marks are hard links to one file, so locking the first mark claims all the payments.
         journal.create_all(&marks)?;
         first_new.map(|seq| journal.claim(seq)).transpose()?;
         let existed = journal.create_all(&files)?;
@@ -564,9 +589,9 @@ impl LockedJournal {
             let held = journal.entry(entry.seq())?;
             let held =
                 held.ok_or_else(|| journal.damaged(name, "it was deleted while being read"))?;
-            if held.signed.payment == entry.signed.payment
-                && (entry.key.is_none() || held.key == entry.key)
-            {
+            let is_same_payment = held.signed.payment == entry.signed.payment;
+            let is_key_compatible = entry.key.is_none() || held.key == entry.key;
+            if is_same_payment && is_key_compatible {
                 return Ok(held);
             }
             Err(JournalError::OtherPayment {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 /// What the addresses of a network begin with.
 pub type Prefix = smt_types::address::Hrp;
 
-/// An ed25519 key in memory. Whoever has its secret can pay and call in its name. `Debug` shows
+/// An ed25519 key in memory. Anyone who has its secret can pay and call in its name. `Debug` prints
 /// only the public key, and the secret is wiped when the last clone is dropped.
 #[derive(Clone)]
 pub struct Key(pub(crate) Arc<SecretKey>);
@@ -38,7 +38,7 @@ impl Key {
         *self.0.public().as_bytes()
     }
 
-    /// The address of its account.
+    /// The address of the key's account.
     pub fn address(&self, prefix: Prefix) -> Address {
         Address::new(prefix, self.0.public().address())
     }
@@ -58,7 +58,7 @@ impl fmt::Debug for Key {
     }
 }
 
-/// An account or object. Its text is bech32m.
+/// The address of an account or an object. Its text form is bech32m.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Address {
     prefix: Prefix,
@@ -71,17 +71,17 @@ impl Address {
         Address { prefix, raw }
     }
 
-    /// What its text begins with.
+    /// The network prefix with which the address's text begins.
     pub fn prefix(&self) -> Prefix {
         self.prefix
     }
 
-    /// Its 32 bytes.
+    /// The 32 bytes of the address.
     pub fn raw(&self) -> smt_types::Address {
         self.raw
     }
 
-    /// Its bytes, or `wrong_prefix` unless it belongs to a network with this prefix.
+    /// Returns the address's bytes. Fails with `wrong_prefix` unless the address has this prefix.
     pub fn within(&self, prefix: Prefix) -> Result<smt_types::Address> {
         if self.prefix != prefix {
             let text = format!(
@@ -97,7 +97,8 @@ impl Address {
 impl FromStr for Address {
     type Err = Error;
 
-    /// The error never repeats the text, which may be a secret that was pasted in the wrong place.
+    /// Parses an address. The error never quotes the text, which may be a secret that was pasted in
+    /// the wrong place.
     fn from_str(text: &str) -> Result<Address> {
         let why = "this is no address: is it mistyped? An address begins with smt1, smttest1 or \
                    smtdev1, and ends in a checksum";

@@ -1,5 +1,10 @@
-//! What a connection remembers about objects: the newest ordinal that it has seen, and each key's
-//! lane.
+//! What a connection remembers about each object: the newest ordinal that it has seen, and each
+//! caller's lane.
+//!
+//! An *ordinal* is an operation's position in its shard's log. Reads must reflect the newest one
+//! seen, so that they never go back in time. A *lane* is a sequence of one caller's calls, which
+//! the shard runs in order. A *confirmed read* is one that reflects every operation that had run
+//! before it began.
 
 use crate::{Address, lock};
 use smt_types::Payer;
@@ -17,7 +22,8 @@ impl Objects {
         lock(&self.0).entry(object).or_default().clone()
     }
 
-    /// Ordinals mean nothing in another network, which a connection without a genesis can reach.
+    /// Forgets all ordinals, because they mean nothing in another network. A connection without a
+    /// genesis can fail over to another network.
     pub(crate) fn forget_ordinals(&self) {
         lock(&self.0).values().for_each(|shared| *lock(&shared.seen) = Seen::default());
     }
@@ -33,24 +39,26 @@ pub(crate) struct Shared {
 /// The highest ordinals that endpoints have reported.
 #[derive(Default)]
 struct Seen {
-    /// From before a confirmed read, which replaces it. 0 if there is none.
-    doubted: u64,
-    /// From since then.
+    /// The highest ordinal that was seen before a confirmed read began. The ordinal that the read
+    /// returns will replace this value. It is 0 if no ordinal is awaiting confirmation.
+    unconfirmed: u64,
+    /// The highest ordinal seen since `unconfirmed` was last set.
     newest: u64,
 }
 
-/// A process, a key and who pays. A forked process must not go on with its parent's lane.
+/// Identifies a caller by its process id, its public key, and who pays for its gas. The process id
+/// keeps a forked process from continuing its parent's lane.
 type Caller = (u32, [u8; 32], Payer);
 
-/// The lane of a caller's last call, if that has run. A call holds the lock until it has its
-/// outcome, and calls get it in order.
+/// The lane of a caller's last call, or `None` unless that call is known to have run. A call holds
+/// the lock until it has its outcome, and waiting calls acquire it in order.
 pub(crate) type LastLane = tokio::sync::Mutex<Option<Lane>>;
 
 impl Shared {
-    /// No read may be older than this ordinal.
+    /// Returns the highest ordinal seen. No read may be older than this.
     pub(crate) fn newest(&self) -> u64 {
         let seen = lock(&self.seen);
-        seen.newest.max(seen.doubted)
+        seen.newest.max(seen.unconfirmed)
     }
 
     pub(crate) fn saw(&self, ordinal: u64) {
@@ -58,22 +66,24 @@ impl Shared {
         seen.newest = seen.newest.max(ordinal);
     }
 
-    /// Call this before a confirmed read, and pass the result to [`confirmed`](Self::confirmed).
-    /// Such a read includes every true ordinal that was seen before it, so its own replaces them,
-    /// and a false one is gone.
-    pub(crate) fn doubt(&self) -> u64 {
+    /// Sets aside the highest ordinal seen so far. Call this before a confirmed read, and pass the
+    /// result to [`confirmed`](Self::confirmed).
+    ///
+    /// A confirmed read reflects every real ordinal that was seen before it began. Its ordinal can
+    /// therefore replace the earlier ones, which discards any that a dishonest endpoint made up.
+    pub(crate) fn begin_confirmed_read(&self) -> u64 {
         let mut seen = lock(&self.seen);
-        if seen.doubted == 0 {
-            seen.doubted = std::mem::take(&mut seen.newest);
+        if seen.unconfirmed == 0 {
+            seen.unconfirmed = std::mem::take(&mut seen.newest);
         }
-        seen.doubted
+        seen.unconfirmed
     }
 
-    pub(crate) fn confirmed(&self, doubted: u64, ordinal: u64) {
+    pub(crate) fn confirmed(&self, unconfirmed: u64, ordinal: u64) {
         let mut seen = lock(&self.seen);
         seen.newest = seen.newest.max(ordinal);
-        if seen.doubted == doubted {
-            seen.doubted = 0;
+        if seen.unconfirmed == unconfirmed {
+            seen.unconfirmed = 0;
         }
     }
 
@@ -82,22 +92,25 @@ impl Shared {
     }
 }
 
-/// Calls that run in the order of their seqs. Its number is random, so no other client with the
-/// same key uses it.
+/// A sequence of calls that run in the order of their seqs. The lane's number is random, so that no
+/// other client with the same key uses it.
 #[derive(Clone, Copy)]
 pub(crate) struct Lane {
     pub(crate) number: u64,
     pub(crate) next: u64,
-    /// How far the shard's time is ahead of this machine's.
+    /// How far the shard's time is ahead of this machine's, in microseconds.
     pub(crate) ahead_us: i64,
-    /// When that was measured, by this machine's clock.
+    /// When `ahead_us` was measured, by this machine's clock.
     pub(crate) opened_at_us: u64,
 }
 
 impl Lane {
-    /// Whether it may take another call. A shard forgets a lane whose calls have all expired, and a
-    /// shard whose time is ahead runs at half speed, so `ahead_us` goes out of date however busy
-    /// the lane is.
+    /// Returns whether the lane is young enough for another call. Old lanes are retired for two
+    /// reasons:
+    ///
+    /// - A shard forgets a lane once all of the lane's calls have expired.
+    /// - If a shard's time is ahead of the real time, the shard lets its time run at half speed. So
+    ///   `ahead_us` becomes stale, even if the lane is in constant use.
     pub(crate) fn is_recent(&self) -> bool {
         now_us().abs_diff(self.opened_at_us) <= CALL_US / 2
     }

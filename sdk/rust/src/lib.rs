@@ -69,8 +69,8 @@ pub use smt_types::{Currency, Digest};
 pub use wallet::{OpenPayment, Payout, Stage, Wallet};
 pub use watch::Watch;
 
-/// What the locks of this crate guard is valid at every step, so a panic of another thread does not
-/// matter.
+/// Locks a mutex, ignoring poisoning. The data behind this crate's locks is valid at every step, so
+/// a panic in another thread does not matter.
 fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }

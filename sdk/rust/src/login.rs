@@ -1,8 +1,15 @@
-//! Tells an endpoint who is reading.
+//! Logins, which prove to an endpoint which key is reading.
 //!
-//! A key logs in when the endpoint first asks for it, and the login then goes with that key's calls
-//! on the same socket. It has its own signature domain and names the host that was dialled, so an
-//! endpoint can use it neither as anything else nor anywhere else.
+//! A login is a signature by the key on a challenge from the endpoint. The client makes one when
+//! the endpoint first asks for it, and then sends it with all of that key's requests on the same
+//! socket.
+//!
+//! A login has its own signature domain, so an endpoint cannot pass it off as another kind of
+//! signature. It also names the host that was dialled, so an endpoint cannot replay it at another
+//! host.
+//!
+//! The client logs in only on request. That keeps public reads anonymous, and the user of a
+//! hardware signer need not approve them.
 
 use crate::connection::Link;
 use crate::endpoint::decode;
@@ -15,8 +22,9 @@ use smt_types::login::{CHALLENGE_BYTES, Challenge, Login, SignedLogin};
 use std::sync::Arc;
 
 impl Connection {
-    /// Sends a request with the login that the endpoint needs, if this connection has a key.
-    /// `is_needed`: do not wait to be asked.
+    /// Sends a request with `send`. If this connection has a key and the endpoint asks for a login,
+    /// it logs in and sends the request again. With `is_needed`, it logs in without waiting to be
+    /// asked.
     pub(crate) async fn logged_in<T, F>(
         &self,
         is_needed: bool,
@@ -36,7 +44,8 @@ impl Connection {
                 result => return result,
             }
         }
-        // Requests that have met the same refusal share one new login.
+        // Several concurrent requests may find the same login refused, and they should share one
+        // new login. So discard the stored login only if no other request has already replaced it.
         let shared = {
             let mut logins = lock(&link.logins);
             let shared = logins.entry(key).or_default();

@@ -1,8 +1,13 @@
-//! A network whose genesis is verified, and the receipts and proofs that lead back to it.
+//! A network whose genesis is verified, and the verification of receipts and proofs against that
+//! genesis.
 //!
-//! The keys of a closed committee may have leaked. So every verified hand-over is stored, in
-//! `hand-overs/SHARD-N` beside the journals, and of that committee's headers only the closing one
-//! is accepted from then on.
+//! When a shard's committee changes, the old committee *closes* and signs a *hand-over* to the new
+//! one. The keys of a closed committee may have leaked. So once the client has verified a
+//! hand-over, it accepts only one header from the old committee: the one with which that committee
+//! closed. Verified hand-overs are stored as `hand-overs/SHARD-N` in the wallet's directory for
+//! this network.
+//!
+//! A *history receipt* proves one record, such as a payment or a credit, in the history of a shard.
 
 use crate::endpoint::{Endpoint, Query, decode, list};
 use crate::error::{bad_reply, field, hex_field, unreadable};
@@ -36,10 +41,10 @@ use std::sync::{Arc, Mutex};
 pub struct Network {
     hash: Digest,
     genesis: Arc<Genesis>,
-    /// The committees of genesis that were needed so far. Checking their keys takes about 1 ms per
-    /// replica.
+    /// A cache of the genesis committees that were needed so far. Checking their keys takes about 1
+    /// ms per replica.
     committees: Arc<Mutex<BTreeMap<ShardAddress, Arc<Committee>>>>,
-    /// Has the hand-overs.
+    /// The store for verified hand-overs.
     store: Store,
 }
 
@@ -74,7 +79,8 @@ pub enum ProofError {
     /// The signed state does not prove the account or the value.
     #[error("the signed state does not prove the entry: {0}")]
     Entry(#[from] Box<AccountProofError>),
-    /// The signed state does not prove what took the seq.
+    /// The signed state does not prove how the payer's seq was settled, that is, which payment used
+    /// it or that it is void.
     #[error("the signed state does not prove what took the seq: {0}")]
     Seq(#[from] SlotProofError),
 }
@@ -85,8 +91,8 @@ impl From<Error> for ProofError {
     }
 }
 
-/// An account's next seq in a state signed by its committee. The current one may be higher, never
-/// lower.
+/// An account's next seq in a state that its committee has signed. The current next seq may be
+/// higher, but never lower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NextSeq {
     /// The seq.
@@ -98,10 +104,10 @@ pub struct NextSeq {
 }
 
 impl Network {
-    /// Verifies the file in a reply of `smt_getGenesis` against the hash `wanted`, or else against
-    /// the hash that the reply claims.
+    /// Verifies the genesis file in a reply of `smt_getGenesis` against the hash `wanted`. If
+    /// `wanted` is `None`, the file is verified against the hash that the reply claims.
     ///
-    /// Fails with `wrong_network` for another hash, and with `no_genesis` if the reply lacks the
+    /// Fails with `wrong_network` if the hash differs, and with `no_genesis` if the reply lacks the
     /// file.
     pub fn from_reply(reply: &Value, wanted: Option<Digest>) -> Result<Network> {
         check_hash(decode(&reply["hash"], "hash", 32)?, wanted)?;
@@ -113,7 +119,11 @@ impl Network {
         Network::from_file(&hex_field(reply, "file")?, reply, wanted)
     }
 
-    /// The same for a genesis file from elsewhere. The reply supplies the other inputs of the hash.
+    /// Verifies a genesis file that was obtained separately against the hash `wanted`. If `wanted`
+    /// is `None`, the file is verified against the hash that `reply` claims.
+    ///
+    /// The genesis hash covers more than the file. `reply`, which is from `smt_getGenesis`,
+    /// supplies the other inputs.
     pub fn from_file(file: &[u8], reply: &Value, wanted: Option<Digest>) -> Result<Network> {
         let genesis =
             Genesis::from_bytes(file, MAX_GENESIS_BYTES).map_err(|_| unreadable("file"))?;
@@ -129,7 +139,7 @@ impl Network {
         Ok(Network::trusted(genesis, hash))
     }
 
-    /// A genesis whose hash the caller has verified.
+    /// Creates a network from a genesis whose hash the caller has verified.
     pub fn trusted(genesis: Genesis, hash: Digest) -> Network {
         Network {
             hash,
@@ -148,17 +158,17 @@ impl Network {
         Network { store, ..self.clone() }
     }
 
-    /// Its genesis hash.
+    /// The network's genesis hash.
     pub fn hash(&self) -> Digest {
         self.hash
     }
 
-    /// Its number, which is all that a signature says about the network.
+    /// The network's number. It is the only part of the network's identity that a signature covers.
     pub fn number(&self) -> u32 {
         self.genesis.network.0
     }
 
-    /// What its addresses begin with.
+    /// The prefix of the network's addresses.
     pub fn prefix(&self) -> Prefix {
         self.genesis.hrp()
     }
@@ -168,21 +178,24 @@ impl Network {
         self.genesis.limits.fee().0
     }
 
-    /// The name and decimals of its money, if the genesis has them. Amounts in this library are
-    /// always base units.
+    /// The name and decimals of the network's currency, if the genesis has them. Amounts in this
+    /// library are always base units.
     pub fn currency(&self) -> Option<smt_types::Currency> {
         self.genesis.currency
     }
 
-    /// Whether it is safe to sign for it without knowing its hash. The number counts as well as the
-    /// purpose: a development genesis with the number of a network of value would make its users
-    /// sign payments that are valid there.
+    /// Returns whether this is a development network, for which it is safe to sign without knowing
+    /// the genesis hash.
+    ///
+    /// Both the genesis's purpose and the network's number must indicate development. A signature
+    /// covers only the number. So an attacker could otherwise serve a development genesis with the
+    /// number of a real network, and users would sign payments that are valid on the real network.
     pub fn is_development(&self) -> bool {
         self.genesis.is_development()
             && NetworkKind::of_number(self.genesis.network) == NetworkKind::Development
     }
 
-    /// Its genesis.
+    /// The network's genesis.
     pub fn genesis(&self) -> &Genesis {
         &self.genesis
     }
@@ -234,14 +247,15 @@ impl Network {
         receipt: &[u8],
     ) -> Result<Payment> {
         let (header, reply) = self.credit(receipt)?;
-        let is_its = reply.id == id.reply().0.to_hex() && reply.payer == object && reply.is_reply();
-        if !is_its || !header.shard.contains(&object.raw()) {
+        let is_expected =
+            reply.id == id.reply().0.to_hex() && reply.payer == object && reply.is_reply();
+        if !is_expected || !header.shard.contains(&object.raw()) {
             return Err(bad_reply(
                 "the endpoint has sent another receipt than that of the object's reply",
             ));
         }
-        // A forged refusal would make the user pay again, so the keys of a closed committee do not
-        // count.
+        // Refuse a header from a committee that has closed. Its keys may have leaked, and a forged
+        // refusal would make the user pay again.
         let open =
             self.succession(header.shard).and_then(|succession| check_open(&succession, &header));
         open.map(|()| reply).map_err(|error| bad_reply(error.to_string()))
@@ -251,18 +265,19 @@ impl Network {
     pub(crate) fn receipt_of(&self, id: PaymentId, receipt: &[u8]) -> Result<Payment> {
         let (_, shown) = self.verify(receipt).map_err(|error| bad_reply(error.to_string()))?;
         let payment = Payment::new(self.prefix(), shown.payment(), shown.epoch(), receipt.to_vec());
-        let is_its = payment.id == id.0.to_hex();
-        if is_its {
+        let is_expected = payment.id == id.0.to_hex();
+        if is_expected {
             Ok(payment)
         } else {
             Err(bad_reply("the endpoint has sent the receipt of another payment"))
         }
     }
 
-    /// Verifies a receipt, and returns the records of `smt-types`. Takes q + 1 signature checks,
-    /// and a header's signatures for each hand-over.
+    /// Verifies a payment's receipt, and returns the decoded receipt and the payment that it
+    /// proves. This takes q + 1 signature checks, where q is the quorum, plus a header's signatures
+    /// for each hand-over.
     ///
-    /// An archived payment has a history receipt instead, so the first record is `None` for it.
+    /// An archived payment has a history receipt instead, so the returned receipt is then `None`.
     pub fn verify(&self, receipt: &[u8]) -> Result<(Option<Receipt>, FinalPayment), ProofError> {
         if HistoryReceipt::is_one(receipt) {
             let receipt = HistoryReceipt::from_bytes(receipt, MAX_HISTORY_RECEIPT_BYTES)?;
@@ -279,7 +294,7 @@ impl Network {
         Ok((Some(receipt), shown))
     }
 
-    /// The next seq in a reply of `smt_getProof`.
+    /// Verifies a reply of `smt_getProof`, and returns the account's next seq.
     pub async fn next_seq(
         &self,
         endpoint: &dyn Endpoint,
@@ -296,7 +311,8 @@ impl Network {
         })
     }
 
-    /// What took a slot, from a reply of `smt_getSeqProof`.
+    /// Verifies a reply of `smt_getSeqProof`, and returns how `slot` was settled: which payment
+    /// used it, or that it is void.
     pub async fn fate(
         &self,
         endpoint: &dyn Endpoint,
@@ -308,8 +324,8 @@ impl Network {
             .verify(&header, slot)?)
     }
 
-    /// The value at `key` of an object's state in a reply of `smt_getObjectProof`, with the header
-    /// of that state.
+    /// Verifies a reply of `smt_getObjectProof`. Returns the value at `key` of the object's state,
+    /// and the header of that state.
     pub async fn object_value(
         &self,
         endpoint: &dyn Endpoint,
@@ -322,8 +338,9 @@ impl Network {
         Ok((proof.verify(&header, object, key).map_err(Box::new)?.map(<[u8]>::to_vec), header))
     }
 
-    /// The header in a reply, if a quorum of the committee of `address` has signed it. If it names
-    /// an unknown committee, `endpoint` is asked for hand-overs.
+    /// Returns the header in `reply`, after verifying that a quorum of the committee of `address`'s
+    /// shard has signed it. If the header names an unknown committee, hand-overs are first fetched
+    /// from `endpoint`.
     async fn certified(
         &self,
         endpoint: &dyn Endpoint,
@@ -363,7 +380,8 @@ impl Network {
         Ok(committee)
     }
 
-    /// The known committees of a shard.
+    /// Returns the known sequence of a shard's committees: the one at genesis, and the stored
+    /// hand-overs.
     fn succession(&self, shard: ShardAddress) -> Result<Succession, ProofError> {
         let read = |number| {
             let bytes =
@@ -373,14 +391,15 @@ impl Network {
         Ok(Succession::restore(self.committee(shard)?, (0..MAX_HAND_OVERS).map_while(read)))
     }
 
-    /// Adds and stores those of `shown`, a list from genesis on, that are new and valid.
+    /// Extends `succession` with the new hand-overs in `shown`, and stores them. `shown` lists the
+    /// shard's hand-overs from genesis on. This stops at the first invalid one.
     fn learn(&self, succession: &mut Succession, shown: &[HandOver]) {
         for (number, hand_over) in shown.iter().enumerate().skip(succession.hand_overs().count()) {
             if succession.push(hand_over, &RealChecker).is_err() {
                 return;
             }
-            // A valid receipt stays valid on a full disk, and the next one brings its hand-overs
-            // again.
+            // Ignore a write error. A full disk does not make the receipt invalid, and the next
+            // receipt carries the same hand-overs.
             drop(
                 self.store.replace(
                     &hand_over_file(hand_over.header.shard, number),

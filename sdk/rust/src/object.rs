@@ -1,4 +1,8 @@
-//! Calls of a shared object, and what happens to it.
+//! The client of a shared object: calls, reads, and watches of its answers, operations and events.
+//!
+//! An *ordinal* is an operation's position in its shard's log. The connection remembers the highest
+//! one that it has seen, and accepts no read from an older state. A *confirmed* read is ordered
+//! like an operation, so it reflects everything that had run before it began.
 
 use crate::call::check_length;
 use crate::connection::PATIENCE;
@@ -20,8 +24,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 use std::time::Duration;
 
-/// After so many endpoints that are behind, one attempt at a read is confirmed: the ordinal that
-/// they lack may be false.
+/// After this many attempts at a read have found an endpoint behind, the next attempt uses a
+/// confirmed read. A dishonest endpoint may have made up a high ordinal, which would make all
+/// honest endpoints appear to be behind. A confirmed read replaces that ordinal with a real one.
 const BEHIND_MAX: u32 = 2;
 
 /// A call of a method that may change an object. Nothing is signed until you await it. It borrows
@@ -37,12 +42,13 @@ pub struct Pay {
 }
 
 impl Pay {
-    /// So many base units, beside the fee. With 0 the call is an ordinary operation.
+    /// Pays `amount` base units, in addition to the fee. With 0, the call is an ordinary operation.
     pub fn new(amount: u64) -> Pay {
         Pay { amount, idempotency_key: None, idempotency_period: crate::send::IDEMPOTENCY_PERIOD }
     }
 
-    /// The same under an idempotency key, as in [`Wallet::pay_once`]. The amount must be above 0.
+    /// Pays `amount` under an idempotency key, as in [`Wallet::pay_once`]. The amount must be
+    /// above 0.
     pub fn once(idempotency_key: &str, amount: u64) -> Pay {
         Pay { idempotency_key: Some(idempotency_key.to_owned()), ..Pay::new(amount) }
     }
@@ -54,7 +60,7 @@ impl Pay {
     }
 }
 
-/// An object, with its methods by id. Generated clients stand on this.
+/// The client of an object, which calls its methods by id. Generated clients build on this type.
 #[derive(Clone)]
 pub struct SharedObject {
     pub(crate) connection: Connection,
@@ -64,8 +70,8 @@ pub struct SharedObject {
 }
 
 impl SharedObject {
-    /// Without a signer it can only read. With one, it logs in when a getter or a closed network
-    /// asks who is reading.
+    /// Creates a client of the object at `address`. Without a signer, the client can only read.
+    /// With a signer, it also logs in when a getter or a closed network requires that.
     pub fn new(
         connection: &Connection,
         address: Address,
@@ -82,7 +88,8 @@ impl SharedObject {
         self.address
     }
 
-    /// For calls that must not be finished after a restart.
+    /// Returns a copy of this client that does not journal its calls, for calls that must not be
+    /// resent after a restart.
     pub(crate) fn without_journal(&self) -> SharedObject {
         SharedObject { connection: self.connection.without_journal(), ..self.clone() }
     }
@@ -91,7 +98,7 @@ impl SharedObject {
         self.signer.as_ref().ok_or_else(|| Error::new("no_key", "changing an object needs a key"))
     }
 
-    /// The same object, but its calls and reads give up after this time.
+    /// Returns a copy of this client whose calls and reads give up after `timeout`.
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> SharedObject {
         SharedObject { connection: self.connection.with_timeout(timeout), ..self.clone() }
@@ -168,8 +175,8 @@ impl SharedObject {
     pub async fn read(&self, method: u32, arguments: &[u8], confirmed: bool) -> Result<Vec<u8>> {
         let (arguments, behind) = (hex::encode(check_length(arguments)?), AtomicU32::new(0));
         let attempt = || async {
-            let is_doubted = behind.compare_exchange(BEHIND_MAX, 0, SeqCst, SeqCst).is_ok();
-            let answer = self.read_once(method, &arguments, confirmed || is_doubted).await;
+            let needs_confirmation = behind.compare_exchange(BEHIND_MAX, 0, SeqCst, SeqCst).is_ok();
+            let answer = self.read_once(method, &arguments, confirmed || needs_confirmation).await;
             if answer.as_ref().is_err_and(|error| error.is(&["behind", "shard_unavailable"])) {
                 behind.fetch_add(1, SeqCst);
             }
@@ -182,8 +189,8 @@ impl SharedObject {
     async fn read_once(&self, method: u32, arguments: &str, confirmed: bool) -> Result<Vec<u8>> {
         let mut params =
             json!({ "object": self.address.to_string(), "method": method, "arguments": arguments });
-        let doubted = confirmed.then(|| self.shared.doubt());
-        match doubted {
+        let unconfirmed = confirmed.then(|| self.shared.begin_confirmed_read());
+        match unconfirmed {
             Some(_) => params["read"] = json!("confirmed"),
             None => params["after"] = json!(self.shared.newest().to_string()),
         }
@@ -193,17 +200,18 @@ impl SharedObject {
             reply
                 .as_ref()
                 .map_or_else(|error| error.number("ordinal"), |(ordinal, _)| Some(*ordinal)),
-            doubted,
+            unconfirmed,
         ) {
-            (Some(ordinal), Some(doubted)) => self.shared.confirmed(doubted, ordinal),
+            (Some(ordinal), Some(unconfirmed)) => self.shared.confirmed(unconfirmed, ordinal),
             (Some(ordinal), None) => self.shared.saw(ordinal),
             (None, _) => {}
         }
         reply.map(|(_, answer)| answer)
     }
 
-    /// The reply of `smt_getObjectProof` for one entry of the state: its value or absence under a
-    /// signed header. It is not verified here.
+    /// Returns the reply of `smt_getObjectProof` for one key of the object's state. The reply
+    /// proves the key's value, or its absence, under a signed header. This function does not verify
+    /// the proof.
     pub async fn proof_of(&self, key: impl AsRef<[u8]>) -> Result<Value> {
         let params = json!({ "object": self.address.to_string(), "key": hex::encode(key) });
         self.connection
@@ -211,11 +219,11 @@ impl SharedObject {
             .await
     }
 
-    /// The operations on this object in order and without omissions, from an ordinal or from now
-    /// on.
+    /// Streams the operations on this object in order and without omissions, starting at the
+    /// ordinal `from`, or now if that is `None`.
     ///
-    /// An error is the last item, unless it is retryable: then no endpoint has had a recent state
-    /// for half a minute.
+    /// A retryable error means that no endpoint has had a recent state for half a minute, and the
+    /// stream continues after it. Any other error ends the stream.
     pub async fn operations(&self, from: Option<u64>) -> Result<Watch<Operation>> {
         let next = match from {
             Some(from) => from,
@@ -230,11 +238,12 @@ impl SharedObject {
         Ok(follow(self.connection.clone(), Operations { of: self.clone(), next }))
     }
 
-    /// The events with this name that the object emits in its [operations](Self::operations). To
-    /// resume, pass the ordinal after the last one whose events you have all handled.
+    /// Streams the events called `name` that the object emits in its
+    /// [operations](Self::operations). To resume, pass the ordinal after that of the last operation
+    /// whose events you have all handled.
     ///
-    /// An event of another type gives the error `unexpected_answer` with its `ordinal` in the
-    /// details, and the stream goes on.
+    /// An event of another type yields the error `unexpected_answer` with its `ordinal` in the
+    /// details, and the stream continues.
     pub async fn events<T: Data>(&self, name: &str, from: Option<u64>) -> Result<Watch<Event<T>>> {
         let (object, name) = (self.address, name.to_owned());
         let of_operation = move |operation: Result<Operation>| match operation {
@@ -251,7 +260,8 @@ fn typed_events<T: Data>(
     name: &str,
 ) -> Vec<Result<Event<T>>> {
     let &Operation { ordinal, caller, .. } = operation;
-    // An object that this one calls could emit an event of the same name.
+    // Filter by object too, because an object that this one calls could emit an event of the same
+    // name.
     let own = operation.events.iter().filter(|event| event.object == object && event.name == name);
     own.map(|event| match decode(&event.bytes, object.prefix()) {
         Ok(value) => Ok(Event { value, ordinal, caller }),
@@ -266,7 +276,7 @@ fn typed_events<T: Data>(
 #[must_use = "only `get`, `confirmed` and `watch` ask the object"]
 pub struct Answer<T> {
     of: SharedObject,
-    /// At least one.
+    /// The getters to read, of which there is at least one, or the error from preparing them.
     getters: Result<Vec<Getter>>,
     returns: PhantomData<T>,
 }
@@ -274,29 +284,32 @@ pub struct Answer<T> {
 struct Getter {
     method: u32,
     arguments: Vec<u8>,
-    /// How many of the pairs that [`Answer::and`] makes begin with this getter.
+    /// The number of pairs that begin with this getter. [`Answer::and`] makes the pairs, and they
+    /// can be nested. In the combined CBOR, one `PAIR` byte for each of them precedes this getter's
+    /// answer.
     pairs: usize,
 }
 
-/// Begins an array of two items in CBOR.
+/// The CBOR head of an array of two items.
 const PAIR: u8 = 0x82;
 
 impl<T: Data> Answer<T> {
-    /// The answer. It is never older than one that this connection has seen.
+    /// Reads the answer. It never comes from an older state than this connection has already seen.
     pub async fn get(self) -> Result<T> {
         self.read(false).await
     }
 
-    /// The answer after everything that was answered to anybody before. Costs as much as an
-    /// operation.
+    /// Reads the answer from a state that includes every operation whose outcome any client
+    /// received before this call. This costs as much as an operation.
     pub async fn confirmed(self) -> Result<T> {
         self.read(true).await
     }
 
-    /// Both answers as a pair, which always belongs to one state of the object. If either getter
-    /// fails, the pair does.
+    /// Combines two answers into a pair, whose halves always come from the same state of the
+    /// object. If either getter fails, the pair fails.
     ///
-    /// They must have the same object and the same signer, or reading gives `invalid_value`.
+    /// Both must have the same object and the same signer, or reading the pair gives
+    /// `invalid_value`.
     pub fn and<U: Data>(self, other: Answer<U>) -> Answer<(T, U)> {
         let reader = |of: &SharedObject| (of.address, of.connection.reader().map(Checked::public));
         let getters = self.getters.and_then(|mut getters| {
@@ -313,8 +326,8 @@ impl<T: Data> Answer<T> {
         Answer { of: self.of, getters, returns: PhantomData }
     }
 
-    /// The answer now and whenever it changes. It goes on after an error of the program and after a
-    /// retryable one, and ends after others.
+    /// Streams the answer now and whenever it changes. The stream continues after an error of the
+    /// program or a retryable error, and ends after any other.
     pub fn watch(self) -> Watch<T> {
         let (of, getters) = match self.getters {
             Ok(getters) => (self.of, getters),
@@ -323,7 +336,8 @@ impl<T: Data> Answer<T> {
         let (prefix, mut last) = (of.address.prefix(), None);
         let answers = follow(of.connection.clone(), Answers { of, getters, needs_login: false })
             .map(Result::flatten);
-        // Each new subscription begins with the current answer, which may be known already.
+        // Drop repeated answers, because each resubscription begins with the current answer, which
+        // may already have been delivered.
         let changes = answers.filter(move |answer| {
             let now = answer.clone().map_err(|error| error.to_string());
             future::ready(last.replace(now) != last)
@@ -341,7 +355,9 @@ impl<T: Data> Answer<T> {
                 return decode(&answer, self.of.address.prefix());
             }
         }
-        // A watch begins with a state that is not older than any that the connection has seen.
+        // Read several getters through a watch, which yields their answers from one state. That
+        // state is at least as new as any that the connection has seen, including the confirmed
+        // read above.
         let mut watch = self.watch();
         connection
             .within(deadline, async {
@@ -414,8 +430,8 @@ impl Topic for Answers {
         self.needs_login
     }
 
-    async fn doubt(&mut self) {
-        // If this fails, the watch stays behind and comes here again.
+    async fn recheck_ordinal(&mut self) {
+        // Ignore a failure: the watch then finds the endpoint behind again, and repeats this read.
         drop(
             self.of
                 .read_once(self.getters[0].method, &hex::encode(&self.getters[0].arguments), true)

@@ -8,33 +8,35 @@ use serde_json::Value;
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Operation {
-    /// Its id, in hex.
+    /// The operation's id, in hex.
     pub id: String,
-    /// Its number in the log of the shard.
+    /// The operation's position in the shard's log.
     pub ordinal: u64,
-    /// What has caused it.
+    /// What caused the operation.
     pub origin: Origin,
-    /// Who has signed it, paid, or sent the message. For a scheduled call, the object itself.
+    /// The account or object that signed the operation, paid, or sent the message. For a scheduled
+    /// call, this is the object itself.
     pub caller: Address,
-    /// Its number in its lane, or in the object's queue if nobody has signed it.
+    /// The operation's sequence number in its caller's lane, or in the object's queue if it is not
+    /// signed.
     pub seq: u64,
     /// The method's id.
     pub method: u32,
-    /// A CBOR array.
+    /// The arguments, as a CBOR array.
     pub arguments: Vec<u8>,
-    /// Milliseconds since 1970.
+    /// The operation's time, in milliseconds since 1970.
     pub time: u64,
-    /// The answer in CBOR, or why it has changed nothing.
+    /// The answer in CBOR, or the error if the operation failed and changed nothing.
     pub answer: Result<Vec<u8>>,
-    /// The events that it has emitted, in order.
+    /// The events that the operation emitted, in order.
     pub events: Vec<Emitted>,
-    /// The lines that it has logged.
+    /// The lines that the operation logged.
     pub log: Vec<String>,
-    /// The amount of the payment that has caused it, or 0.
+    /// The amount of the payment that caused the operation, or 0.
     pub amount: u64,
-    /// The payments and messages that it has sent, in order.
+    /// The payments and messages that the operation sent, in order.
     pub sent: Vec<Sent>,
-    /// The gas that it has cost; 0 without prices.
+    /// The gas that the operation cost, which is 0 on a network without prices.
     pub gas: u64,
 }
 
@@ -42,7 +44,7 @@ pub struct Operation {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Origin {
-    /// A caller has signed it.
+    /// A call that its caller has signed.
     Signed,
     /// A payment that names no method.
     Payment,
@@ -53,7 +55,7 @@ pub enum Origin {
     /// An operation of another object has called this one, or has created it. The record has this
     /// object's events, but neither arguments nor an answer.
     Call,
-    /// The object has scheduled it.
+    /// A call that the object has scheduled.
     Schedule,
 }
 
@@ -61,13 +63,13 @@ pub enum Origin {
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Emitted {
-    /// The object that has emitted it: that of the operation, or one that it has called.
+    /// The object that emitted the event: the operation's own object, or one that it called.
     pub object: Address,
-    /// Its name.
+    /// The event's name.
     pub name: String,
-    /// Its value, or `None` if the program has emitted something that is no CBOR.
+    /// The event's decoded value, or `None` if it is not valid CBOR.
     pub value: Option<Cbor>,
-    /// Its value as the program has encoded it.
+    /// The event's value, as the program encoded it.
     pub bytes: Vec<u8>,
 }
 
@@ -77,9 +79,9 @@ pub struct Emitted {
 pub struct Event<T> {
     /// What the program has emitted.
     pub value: T,
-    /// The ordinal of its operation. All events of one operation have the same.
+    /// The ordinal of the operation that emitted the event. All events of one operation share it.
     pub ordinal: u64,
-    /// The caller of its operation.
+    /// The caller of the operation that emitted the event.
     pub caller: Address,
 }
 
@@ -87,17 +89,17 @@ pub struct Event<T> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Sent {
-    /// Its id in account histories, in hex.
+    /// The id under which account histories list the payment or message, in hex.
     pub id: String,
-    /// The operation's object, or one that it has called.
+    /// The sender: the operation's own object, or one that it called.
     pub from: Address,
     /// The payee, or the object that gets the message.
     pub to: Address,
-    /// The money that goes with it.
+    /// The amount that was sent, in base units.
     pub amount: u64,
     /// The method that a message calls.
     pub method: Option<u32>,
-    /// Whether it replies to a payment or message that the object has received.
+    /// Whether this is a reply to a payment or message that the object received.
     pub reply: bool,
 }
 
@@ -125,8 +127,8 @@ impl Operation {
     }
 }
 
-/// The answer in a record or an event. The inner error is the method's, the outer one the
-/// endpoint's.
+/// Reads the answer in an operation's record or in an event. The inner error is the method's
+/// failure. The outer error means that the endpoint's message is malformed.
 pub(crate) fn read_answer(record: &Value) -> Result<Result<Vec<u8>>> {
     match check(record) {
         Ok(()) => hex_field(record, "answer").map(Ok),

@@ -6,9 +6,9 @@ use futures::{TryStreamExt as _, stream};
 /// Asks a getter for some of its rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PageRange {
-    /// The rows begin behind this cursor, or else at the start.
+    /// The cursor after which the rows begin, or `None` to begin at the start.
     pub after: Option<Bytes>,
-    /// They end with this cursor, or else at the end.
+    /// The cursor of the last row to include, or `None` to continue to the end.
     pub until: Option<Bytes>,
     /// The most rows to return.
     pub limit: u32,
@@ -17,14 +17,14 @@ pub struct PageRange {
 /// Some rows of a getter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Page<T> {
-    /// In the getter's order.
+    /// The rows, in the getter's order.
     pub items: Vec<T>,
-    /// The cursor of the last one, if more follow within the range.
+    /// The cursor at which to continue, if more rows follow within the range.
     pub next: Option<Bytes>,
 }
 
-/// All rows of a getter, read `size` at a time. Each page is read when it is needed, so together
-/// they are no snapshot. An error is the last item.
+/// Streams all rows of a getter, reading `size` of them at a time. Each page is read on demand, so
+/// the rows do not form a consistent snapshot. The stream ends after an error.
 pub fn rows<T: Data>(
     size: u32,
     mut query: impl FnMut(PageRange) -> Answer<Page<T>> + Send + 'static,

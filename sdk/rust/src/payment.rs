@@ -4,26 +4,26 @@ use crate::{Address, Error, Prefix};
 use smt_types::credit::{Content, Credit};
 use smt_types::{Epoch, SignedPayment};
 
-/// A final payment of a key or an object, or an object's reply to one. Its fields come from
-/// receipts that were verified against the genesis, except for the last three.
+/// A final payment that a key or an object has made, or an object's reply to a payment. All fields
+/// except for the last three come from receipts that were verified against the genesis.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Payment {
-    /// Its id, in hex.
+    /// The payment's id, in hex.
     pub id: String,
-    /// Who has paid.
+    /// The account or object that paid.
     pub payer: Address,
-    /// Who was paid.
+    /// The account or object that was paid.
     pub payee: Address,
-    /// Base units, without the fee.
+    /// The amount in base units, without the fee.
     pub amount: u64,
     /// The payer's note of at most 64 bytes, or its call of an object's method.
     pub memo: Vec<u8>,
-    /// Its number among the payer's payments.
+    /// The payment's sequence number among the payer's payments.
     pub seq: u64,
-    /// The last epoch whose cut can have it.
+    /// The last epoch whose cut can contain the payment.
     pub epoch: u64,
-    /// Proves all of the above, also to `smt-node receipt verify`.
+    /// The receipt that proves the fields above. `smt-node receipt verify` can check it too.
     pub receipt: Vec<u8>,
     /// The object's answer in CBOR, if this is a payment that an object is known to have accepted,
     /// or the reply to one.
@@ -32,21 +32,21 @@ pub struct Payment {
     pub refusal: Option<Refusal>,
     /// The receipt of the object's reply, if the wallet has waited for it. It proves `answer`.
     pub reply_receipt: Option<Vec<u8>>,
-    /// The key under which this wallet has signed it.
+    /// The idempotency key under which this wallet signed the payment.
     pub idempotency_key: Option<String>,
-    /// Whether an earlier call has signed it, perhaps on another device, so that this one has paid
-    /// nothing more.
+    /// Whether an earlier call signed the payment, perhaps on another device, so that this call
+    /// paid nothing more.
     pub replayed: bool,
-    /// For an incoming payment: where to continue after it.
+    /// The cursor at which to resume the stream after this payment, if it is an incoming one.
     pub cursor: Option<String>,
 }
 
 /// Why an object has not accepted a payment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
-    /// The program's word, or one of the network's, such as `not_payable`.
+    /// The kind of refusal. It comes from the program, or from the network, such as `not_payable`.
     pub kind: String,
-    /// For people. The program has written it, so escape it before you print it.
+    /// A description for people. The program wrote it, so escape it before you print it.
     pub text: String,
 }
 
@@ -113,7 +113,7 @@ impl Payment {
         }
     }
 
-    /// Whether a receipt that shows these fields is that of an object's reply.
+    /// Whether this is an object's reply to a payment.
     pub(crate) fn is_reply(&self) -> bool {
         self.answer.is_some() || self.refusal.is_some()
     }

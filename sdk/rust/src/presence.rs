@@ -1,8 +1,9 @@
 //! Keeps a user present in an object.
 //!
-//! A session belongs to one socket. Before it joins, its signed `leave` is deposited there as a
-//! will, which the node submits when the socket closes. A task renews lease and will, and begins a
-//! new session on the next socket.
+//! The object holds a *session* for the user, with a lease that has to be renewed. A session
+//! belongs to one socket. Before joining, the client deposits a *will* at the node: a signed
+//! `leave` call, which the node submits when the socket closes. A background task renews the lease
+//! and the will, and starts a new session after a reconnect.
 
 use crate::connection::{Link, PATIENCE};
 use crate::data::arguments;
@@ -17,11 +18,11 @@ use tokio::time::{self, Instant};
 
 const JOIN: u32 = 0xFFFF_FF01;
 const LEAVE: u32 = 0xFFFF_FF02;
-/// A third of the lease.
+/// The interval between renewals, which is a third of the lease.
 const RENEWAL: Duration = Duration::from_secs(20);
 /// The pause after a renewal that has failed.
 const RETRY: Duration = Duration::from_secs(5);
-/// The pause after a lost socket.
+/// The pause before rejoining after a lost socket.
 const REJOIN: Duration = Duration::from_millis(50);
 
 /// The presence field of an object.
@@ -41,10 +42,11 @@ pub struct PresenceSession<T> {
 
 struct Member<T> {
     object: SharedObject,
-    /// The last one that the object has accepted. `None` before joining and after leaving.
+    /// The last value that the object accepted. It is `None` before joining and after leaving.
     value: Option<Arc<T>>,
     will: Option<Will>,
-    /// A session of an earlier socket. Its node may have died with the will.
+    /// A session from an earlier socket that we still have to end, because its node may have died
+    /// without submitting the will.
     abandoned: Option<u64>,
 }
 
@@ -55,7 +57,7 @@ struct Will {
 }
 
 impl<T: Data> Presence<T> {
-    /// For an object whose program has a field `Presence<T>`.
+    /// Creates the presence client of an object whose program has a field `Presence<T>`.
     pub fn new(object: &SharedObject) -> Presence<T> {
         Presence { object: object.without_journal(), value: PhantomData }
     }
@@ -67,7 +69,7 @@ impl<T: Data> Presence<T> {
         let (member, error) = (Arc::new(tokio::sync::Mutex::new(member)), Arc::default());
         let (alive, dropped) = oneshot::channel();
         let mut joining = member.clone().lock_owned().await;
-        // The task comes first, so that it cleans up after a failure or a cancellation.
+        // Spawn the task before joining, so that it cleans up if the join fails or is cancelled.
         tokio::spawn(maintain(member.clone(), Arc::clone(&error), dropped));
         joining.join(Arc::new(value)).await?;
         Ok(PresenceSession { member, error, _alive: alive })
@@ -75,7 +77,7 @@ impl<T: Data> Presence<T> {
 }
 
 impl<T: Data> PresenceSession<T> {
-    /// Changes the value. After an error, the session goes on with the one before.
+    /// Changes the user's value. After an error, the session keeps its previous value.
     pub async fn update(&self, value: T) -> Result<()> {
         self.member.lock().await.join(Arc::new(value)).await
     }
@@ -85,7 +87,7 @@ impl<T: Data> PresenceSession<T> {
         self.member.lock().await.leave().await
     }
 
-    /// Why the last renewal has failed, if it has. The session keeps trying.
+    /// Returns the error of the last renewal, if it failed. The session keeps retrying.
     pub fn error(&self) -> Option<Error> {
         lock(&self.error).clone()
     }
@@ -118,7 +120,7 @@ async fn maintain<T: Data>(
         _ = dropped => {}
         () = renew => {}
     }
-    // If this fails, the lease ends the session.
+    // If leaving fails, the session ends when its lease runs out.
     drop(member.lock().await.leave().await);
 }
 
@@ -144,7 +146,8 @@ impl<T: Data> Member<T> {
         self.object.change(JOIN, &[&session, value]).await
     }
 
-    /// Makes sure that the present socket has a recent will.
+    /// Ensures that the node at the current socket holds a recently signed will, and returns that
+    /// will. A new socket gets a new session.
     async fn deposit(&self) -> Result<Will> {
         let (SharedObject { connection, address, .. }, signer) =
             (&self.object, self.object.signer()?);
@@ -169,7 +172,8 @@ impl<T: Data> Member<T> {
         self.end_abandoned().await;
         let left = self.object.change(LEAVE, &[&session]).await;
         self.withdraw().await;
-        // Closing the connection has made the node submit the will.
+        // If the connection was closed, the node has submitted the will, so the session ends
+        // anyway.
         if self.object.connection.is_closed() { Ok(()) } else { left }
     }
 
@@ -179,7 +183,8 @@ impl<T: Data> Member<T> {
         }
     }
 
-    /// A will that stays only ends a session that is over already.
+    /// Withdraws the will from the node. Errors are ignored, because a leftover will only ends a
+    /// session that is already over.
     async fn withdraw(&mut self) {
         if let Some((link, session)) =
             self.will.take().and_then(|will| Some((will.link.upgrade()?, will.session)))

@@ -11,8 +11,9 @@ use smt_types::registry::{
 use tokio::time::Instant;
 
 impl Connection {
-    /// The address of the registry in the endpoint's shard, or in the one that [`near`](Self::near)
-    /// has chosen. It is checked, so that no endpoint can get calls of another object signed.
+    /// Returns the address of the registry in the endpoint's shard, or in the shard that
+    /// [`near`](Self::near) has chosen. The address is checked, so that an endpoint cannot trick
+    /// the client into signing calls to another object.
     pub async fn registry(&self) -> Result<Address> {
         let start = Instant::now();
         let network = self.network().await?;
@@ -42,9 +43,9 @@ impl Connection {
         self.publish_at(None, module, signer).await
     }
 
-    /// Like [`publish`](Self::publish), in the shard of `registry` if one is given. The next
-    /// endpoint may belong to another shard, so a caller that has bought storage in one shard names
-    /// its registry, from [`registry`](Self::registry).
+    /// Like [`publish`](Self::publish), but in the shard of `registry` if one is given. A failover
+    /// can lead to an endpoint of another shard. So if you have bought storage in one shard, pass
+    /// that shard's [`registry`](Self::registry).
     pub async fn publish_at(
         &self,
         registry: Option<Address>,
@@ -73,7 +74,8 @@ impl Connection {
     }
 
     /// Creates an object of a program that is published at the [registry](Self::registry). The
-    /// signer owns it. Its address is the endpoint's word.
+    /// signer owns the object. The returned address is what the endpoint reports, and is not
+    /// verified.
     ///
     /// # Errors
     /// `unknown_program`; `no_gas` or `too_few_units` if the signer has to buy gas or storage
@@ -117,7 +119,7 @@ impl Connection {
         registry.call(RegistryMethod::HandOver, &[&object, &owner]).await.map(drop)
     }
 
-    /// Moves gas from the signer's balance in the shard of an object to that object.
+    /// Transfers gas to `object` from the signer's gas balance in the object's shard.
     pub async fn give_gas(&self, object: Address, gas: u64, signer: &dyn Signer) -> Result<()> {
         let connection = self.near(object);
         Registry::of(&connection, None, signer)
@@ -128,7 +130,7 @@ impl Connection {
     }
 }
 
-/// Calls of one registry that share a timeout.
+/// A client for a series of calls to one registry, which share a timeout.
 struct Registry<'a> {
     connection: &'a Connection,
     start: Instant,

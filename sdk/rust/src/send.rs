@@ -1,36 +1,59 @@
-//! The rules for payments: choose a seq, sign, store the payment, and send the same bytes until it
-//! has reached the wanted stage.
+//! The rules for payments: choose a seq, sign, store the payment, and resend the same bytes until
+//! it has reached the wanted stage.
 //!
 //! Applications use [`Wallet`](crate::Wallet). This module is for tools that need more control,
 //! such as `smt-node wallet`.
 //!
-//! 1. A request with an idempotency key continues the payment that has this key. One without
-//!    continues an equal payment without a key, if no caller has received its outcome and no other
-//!    call is sending it: the wallet may have crashed.
-//! 2. Otherwise, under the account's lock: send earlier payments again, in seq order, until each is
-//!    paid or dead.
-//! 3. If the request has a key, search the account's earlier seqs for it, and continue the payment
-//!    that another device has made. A dead payment does not use up its key, so the request starts
-//!    over: the key may be paid at another seq.
+//! # Terms
+//!
+//! - The *journal* stores each of an account's payments before it is sent.
+//! - A payment's *outcome* is either *paid*, or *dead* if its seq is settled without it.
+//! - A payment is *open* until a caller has received its outcome.
+//! - A *call* is one invocation of this library. Several calls can use the same journal at once.
+//! - A request's *key* is its idempotency key. Requests are *equal* if they have the same payee,
+//!   amount and memo.
+//!
+//! # Steps
+//!
+//! 1. If the request has a key, resume the payment that has this key. If it has none, it may be a
+//!    retry after a crash. So resume an equal open payment without a key, unless another call is
+//!    sending that payment.
+//! 2. If there is nothing to resume, take the account's lock, and resend earlier payments in seq
+//!    order until each is paid or dead.
+//! 3. If the request has a key, search the account's earlier seqs for it, and resume the payment if
+//!    another device has made it. A dead payment does not use up its key. The request then starts
+//!    over, because the key may have been paid at another seq.
 //! 4. Sign the new payment and [record](LockedJournal::record) it before it leaves the process.
 //!    Then release the lock.
-//! 5. Send the payment as often as needed until the deadline. Only a receipt verified against the
-//!    genesis makes it paid.
+//! 5. Resend the payment as often as needed until the deadline. It counts as paid only with a
+//!    receipt that is verified against the genesis.
 //! 6. If the payee is an object and the caller wants a stage after `final`, wait for the object's
 //!    reply and verify its receipt too.
 //!
-//! Several requests with keys go through these steps together, as a *run*: their payments get
-//! consecutive seqs, one search, one record and one submission. A single payment is a run of one.
-//! An endpoint can name an old seq, which hides later payments from the search. Then a run of one
-//! loses its seq, but the end of a longer one would be paid. So a longer one is signed only after a
-//! payment that this call has signed is final, and only directly after a paid seq of this journal.
-//! That payment's receipt may be old, because a key determines its nonce. So the run also needs a
-//! recent account proof whose next seq is not above the run's first. Until then, payments go one at
-//! a time.
+//! # Runs
 //!
-//! **Trust.** A lying endpoint could claim that a payment is void, or that its seq went to another
-//! one, so that the user pays again. It could also name a next seq that is too high, so that a
-//! signed payment stays behind and can be used later. So both count only if the committee of the
+//! Several requests with keys go through these steps together, as a *run*. Their payments get
+//! consecutive seqs, and share one search, one write and one submission. A single payment is a run
+//! of one.
+//!
+//! An endpoint can report an outdated next seq. The search in step 3 then misses the account's
+//! latest payments, and we sign at a seq that is already used. For a single payment that is
+//! harmless, because the payment just dies. But the last payments of a longer run would get unused
+//! seqs and be paid, even if another device has already paid their keys. So payments are signed one
+//! at a time until all of the following hold:
+//!
+//! - A payment that this call has signed is final.
+//! - The seq just before the run is paid in this journal.
+//! - A recent account proof shows that the run's first seq is still unused.
+//!
+//! The first condition does not imply the third. A key determines its payment's nonce, so we may
+//! have signed the very payment that another device made long ago, and received its old receipt.
+//!
+//! # Trust
+//!
+//! A lying endpoint could claim that a payment is void, or that its seq went to another payment, so
+//! that the user pays again. It could also report a next seq that is too high, so that a signed
+//! payment stays unapplied and can be used later. So both claims count only if the committee of the
 //! payer's shard has signed a state that proves them.
 
 mod ancestors;
@@ -58,14 +81,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::slice;
 use std::time::Duration;
 
-/// Most payments by which an endpoint's balance is corrected. It bounds the work that an endpoint
-/// can cause.
+/// The maximum number of unapplied payments that are subtracted from an endpoint's balance. The
+/// limit bounds the work that an endpoint can cause.
 const UNAPPLIED_MAX: usize = 1_000;
 
-/// An account proof allows a run until it is this old, plus two epochs.
+/// The maximum age of an account proof that permits a run of several payments. The actual limit is
+/// this time plus the length of two epochs.
 const PROOF_AGE_MAX: Duration = Duration::from_secs(60);
 
-/// Longest wait for that proof. A node waits as long for a cut that is executing.
+/// The longest wait for the account proof that permits a run. It equals the time for which a node
+/// delays such a proof while it is executing a cut.
 const PROOF_WAIT_MAX: Duration = Duration::from_secs(2);
 
 type Result<T> = std::result::Result<T, SendError>;
@@ -73,15 +98,16 @@ type Result<T> = std::result::Result<T, SendError>;
 /// A payment and what became of it.
 type Outcome = (Entry, Result<Sent>);
 
-/// What became of some requests.
+/// The progress and the outcomes of a run of requests.
 #[derive(Default)]
 pub(crate) struct Run {
-    /// By their idempotency keys. A request without a payment has none.
+    /// The outcomes, by the requests' idempotency keys. A request that has no payment yet has no
+    /// entry.
     pub(crate) outcomes: BTreeMap<Option<String>, Result<Sent>>,
-    /// Whether a payment was signed for them in this call.
+    /// Whether this call has signed a payment for any of the requests.
     pub(crate) has_signed: bool,
-    /// Whether a payment that was signed for them is final, and no seq has gone to another journal
-    /// or become void since.
+    /// Whether the journal appears to be up to date with the account. That is so if a payment that
+    /// this call signed is final, and no seq has since gone to another journal or become void.
     is_current: bool,
 }
 
@@ -89,12 +115,12 @@ pub(crate) struct Run {
 struct Prepared {
     sign_at: Seq,
     resent: Vec<(Seq, PaymentId, State)>,
-    /// The payments that other devices have made for some of the requests, with their verified
-    /// receipts.
+    /// The payments that other devices have already made for some of the requests, with their
+    /// verified receipts.
     found: Vec<(Entry, Vec<u8>)>,
 }
 
-/// One call's work on an account's payments.
+/// Sends an account's payments on behalf of one call.
 ///
 /// Once the caller has received an outcome, which is a [`Sent`] or a [settled](SendError::settled)
 /// error, it must call [`Journal::reported`].
@@ -105,20 +131,20 @@ pub struct Sender<'a> {
     pub network: &'a Network,
     /// The account's journal.
     pub journal: Journal,
-    /// Called with seq and id of each payment that another call has left behind, before it is sent
-    /// again.
+    /// A callback that receives the seq and id of each payment that an earlier call abandoned,
+    /// before it is resent.
     pub on_resend: &'a (dyn Fn(Seq, PaymentId) + Sync),
 }
 
-/// An endpoint's data about an account.
-struct Said {
+/// An account's next seq and balance as an endpoint reports them, unverified.
+struct ReportedAccount {
     next: Seq,
     balance: Amount,
 }
 
 impl Sender<'_> {
-    /// Sends a payment as described in the module's head. [`SendError::payment`] tells whether
-    /// something was signed.
+    /// Sends a payment by the steps in the module's documentation. After an error,
+    /// [`SendError::payment`] tells whether something was signed.
     pub async fn send(
         &self,
         signer: &dyn Signer,
@@ -136,9 +162,12 @@ impl Sender<'_> {
         if first.wait == patience.wait { sent } else { self.answered(sent, patience).await }
     }
 
-    /// Sends the payments of at most [`RUN_MAX`] checked requests. If there are several, they have
-    /// different keys and the same period. An error concerns those that have no outcome in `run`,
-    /// and for which nothing was signed that can be paid.
+    /// Sends the payments for at most [`RUN_MAX`] requests, and puts their outcomes into `run`. The
+    /// requests must have passed `Request::check`. If there are several, they must have distinct
+    /// idempotency keys and the same idempotency period.
+    ///
+    /// An error applies to the requests that have no outcome in `run`. Nothing that can still be
+    /// paid was signed for those.
     pub(crate) async fn send_run(
         &self,
         signer: &Checked,
@@ -163,8 +192,8 @@ impl Sender<'_> {
         Ok(())
     }
 
-    /// Fails as a run would before it signs, but for any number of requests with keys. It signs
-    /// nothing.
+    /// Performs the checks that a run makes before it signs, but for any number of requests with
+    /// idempotency keys. It signs nothing.
     pub(crate) async fn check_all(
         &self,
         signer: &Checked,
@@ -173,12 +202,14 @@ impl Sender<'_> {
     ) -> Result<()> {
         let (_lock, mut new) =
             (self.journal.lock(patience.deadline).await?, requests.iter().collect::<Vec<_>>());
-        let known: BTreeSet<_> = self.keyed(&new)?.into_iter().map(|entry| entry.key).collect();
+        let known: BTreeSet<_> =
+            self.payments_by_key(&new)?.into_iter().map(|entry| entry.key).collect();
         new.retain(|request| !known.contains(&request.idempotency_key));
         if new.is_empty() { Ok(()) } else { self.prepare(signer, &new, patience).await.map(drop) }
     }
 
-    /// Continues the payments that exist for some of the requests, or else signs one for each.
+    /// Makes progress on `requests`. If some of them already have payments in the journal, this
+    /// resumes those payments. Otherwise it signs new ones.
     async fn send_some(
         &self,
         signer: &Checked,
@@ -186,19 +217,19 @@ impl Sender<'_> {
         patience: Patience,
         run: &mut Run,
     ) -> Result<Vec<Outcome>> {
-        // A repeated request does not wait for the lock, which a new payment may hold until its
-        // deadline.
-        let mut known = self.keyed(requests)?;
+        // Look for existing payments before taking the lock, so that a repeated request need not
+        // wait for a new payment, which may hold the lock until its deadline.
+        let mut known = self.payments_by_key(requests)?;
         while known.is_empty() {
             let lock = self.journal.lock(patience.deadline).await?;
-            known = self.keyed(requests)?;
+            known = self.payments_by_key(requests)?;
             known.extend(earlier(&self.journal, requests[0])?);
             let Some(entry) = known.first() else {
                 return self.pay(lock, signer, requests, patience, run).await;
             };
             drop(lock);
-            // The user has learned that this payment is on its way. Once it is paid, the request is
-            // for another one.
+            // An earlier caller was told that this payment is on its way, so this equal request
+            // asks for a second payment. Finish the first one, then look again.
             if entry.key.is_none() && self.journal.note(entry.seq())?.is_accepted {
                 let (seq, accepted) = (entry.seq(), std::mem::take(&mut known));
                 let outcomes =
@@ -216,7 +247,8 @@ impl Sender<'_> {
         if self.journal.entry(seq)?.is_none() {
             self.journal.mark_imported(seq)?;
         }
-        // Another call may be sending it too, which is harmless.
+        // Proceed even if another call has claimed the payment, because sending it twice is
+        // harmless.
         self.journal.claim(seq)?;
         let (entry, first) = (
             Entry { signed: signed.clone(), key: None },
@@ -226,9 +258,9 @@ impl Sender<'_> {
         if first.wait == patience.wait { sent } else { self.answered(sent, patience).await }
     }
 
-    /// Sends the open payments, and returns them with their outcomes, in seq order. One without an
-    /// idempotency key is left out while another call is sending it. The outcome of a payment to an
-    /// object includes the object's reply.
+    /// Resends the open payments, and returns them with their outcomes, in seq order. A payment
+    /// without an idempotency key is skipped while another call is sending it. The outcome of a
+    /// payment to an object includes the object's reply.
     pub async fn finish(&self, patience: Patience) -> Result<Vec<(Entry, Result<Sent>)>> {
         let (mut unsettled, mut settled) = (Vec::new(), Vec::new());
         for entry in self.journal.open_entries()? {
@@ -241,8 +273,8 @@ impl Sender<'_> {
                 .push(entry);
             }
         }
-        // Together, so that one whose outcome or reply no node knows does not take the others'
-        // time.
+        // Process them concurrently, so that a payment whose outcome or reply no node knows does
+        // not use up the time of the others.
         let finished = [unsettled, settled].map(|entries| async move {
             let delivered =
                 self.deliver(entries, Patience { wait: Progress::Final, ..patience }).await;
@@ -252,11 +284,12 @@ impl Sender<'_> {
         });
         let mut outcomes: Vec<Outcome> = join_all(finished).await.into_iter().flatten().collect();
         outcomes.sort_by_key(|(entry, _)| entry.seq());
-        Ok(marked(outcomes, true, Vec::new()))
+        Ok(annotate_outcomes(outcomes, true, Vec::new()))
     }
 
-    /// The payments that have the idempotency keys of some of the requests.
-    fn keyed(&self, requests: &[&Request]) -> Result<Vec<Entry>> {
+    /// Returns the journal's payments that have the idempotency key of one of `requests`, except
+    /// for dead ones. Fails if such a payment has other terms than its request.
+    fn payments_by_key(&self, requests: &[&Request]) -> Result<Vec<Entry>> {
         let by_key = requests
             .iter()
             .filter_map(|request| Some((request.idempotency_key.as_deref()?, *request)));
@@ -269,7 +302,7 @@ impl Sender<'_> {
         let known = known
             .filter_map(|entry| Some(request_of(&entry)?.accept(entry)))
             .collect::<Result<_>>()?;
-        // What is dead and still open under these keys is replaced by the requests.
+        // Close any dead payments under these keys, because the requests replace them.
         let mut dead = Vec::new();
         for (seq, _) in
             self.journal.recent()?.into_iter().filter(|(_, state)| *state == State::Dead)
@@ -280,7 +313,7 @@ impl Sender<'_> {
         Ok(known)
     }
 
-    /// Continues payments that another device has made, and records them with their verified
+    /// Takes over payments that another device has made, by recording them with their verified
     /// receipts.
     async fn adopt(
         &self,
@@ -288,8 +321,9 @@ impl Sender<'_> {
         found: Vec<(Entry, Vec<u8>)>,
         patience: Patience,
     ) -> Result<Vec<Outcome>> {
-        // If this journal has lost a seq to such a payment, it has no place for it. A later request
-        // finds it by searching again.
+        // The journal cannot store another device's payment at a seq where it already holds a
+        // payment of its own. Such payments are recorded in a temporary journal in memory instead.
+        // A later request finds them by searching again.
         let (mut free, mut lost) = (Vec::new(), Vec::new());
         for (entry, receipt) in found {
             let seq = entry.seq();
@@ -311,36 +345,39 @@ impl Sender<'_> {
         let cleared = async {
             let Some(last) = entries.last() else { return Ok(Vec::new()) };
             self.journal.claim(last.seq())?;
-            let mut before = self.before(last).await?;
-            // If all of them are among the entries, they are sent with those.
+            let mut before = self.unsettled_before(last).await?;
+            // If every unsettled earlier payment is itself among `entries`, there is no need to
+            // send the earlier payments first. All of `entries` are then delivered together.
             if before.iter().all(|seq| entries.binary_search_by_key(seq, Entry::seq).is_ok()) {
                 before.clear();
             }
-            self.clear(before, patience).await
+            self.settle_earlier(before, patience).await
         };
         match cleared.await {
-            Ok(resent) => marked(self.deliver(entries, patience).await, true, resent),
-            Err(error) => held_up(entries, &error),
+            Ok(resent) => annotate_outcomes(self.deliver(entries, patience).await, true, resent),
+            Err(error) => unfinished_outcomes(entries, &error),
         }
     }
 
-    /// The recorded payments that this one may still be waiting for.
-    async fn before(&self, entry: &Entry) -> Result<Vec<Seq>> {
+    /// Returns the seqs of the recorded payments before `entry` that may still be unsettled, and
+    /// that would therefore hold it up.
+    async fn unsettled_before(&self, entry: &Entry) -> Result<Vec<Seq>> {
         let recent = self.journal.recent()?;
         let settled =
             recent.iter().rev().find(|(_, state)| **state != State::Signed).map(|(seq, _)| *seq);
         let mut before: Vec<_> =
             recent.into_keys().filter(|seq| Some(*seq) > settled && *seq < entry.seq()).collect();
         if !before.is_empty()
-            && let Some(next) = self.shown_next(&entry.signed.payment.payer.address()).await
+            && let Some(next) = self.proven_next_seq(&entry.signed.payment.payer.address()).await
         {
             before.retain(|seq| *seq >= next.seq);
         }
         Ok(before)
     }
 
-    /// Signs and sends a new payment for the first request, or for each if a run is safe, unless
-    /// another device has made some.
+    /// Signs and sends new payments: one for each request if a run is safe (see the module's
+    /// documentation), and otherwise only one for the first request. If another device has already
+    /// paid some of the requests, this takes over those payments instead.
     async fn pay(
         &self,
         lock: LockedJournal,
@@ -354,7 +391,7 @@ impl Sender<'_> {
         run.is_current =
             run.is_current && self.journal.state(Seq(sign_at.0.saturating_sub(1)))? == State::Paid;
         if !found.is_empty() {
-            return Ok(marked(self.adopt(lock, found, patience).await?, true, resent));
+            return Ok(annotate_outcomes(self.adopt(lock, found, patience).await?, true, resent));
         }
         let (public, mut payments) = (signer.public().map_err(SendError::Signer)?, Vec::new());
         let is_run = run.is_current
@@ -379,21 +416,21 @@ impl Sender<'_> {
         let ids: Vec<_> = payments.iter().map(|payment| payment.id().0).collect();
         let signatures = tokio::time::timeout_at(patience.deadline, signer.sign_all(&ids)).await;
         let signatures = signatures
-            .unwrap_or_else(|_| Err(Error::passing("timeout", "the signer has not answered")));
+            .unwrap_or_else(|_| Err(Error::transient("timeout", "the signer has not answered")));
         let signed = payments.into_iter().zip(signatures.map_err(SendError::Signer)?).zip(requests);
         let entries = signed.map(|((payment, signature), request)| Entry {
             signed: SignedPayment { payment, signature },
             key: request.idempotency_key.clone(),
         });
         let outcomes = self.record(lock, entries.collect(), Vec::new(), patience).await?;
-        // `send_run` clears `is_current` again unless all of them are final.
+        // `send_run` resets `is_current` if any of these payments is not final.
         (run.has_signed, run.is_current) = (true, true);
-        Ok(marked(outcomes, false, resent))
+        Ok(annotate_outcomes(outcomes, false, resent))
     }
 
-    /// Does what comes before signing, under the lock: chooses the first seq, finishes earlier
-    /// payments, searches for the requests' keys, and checks that the account can afford all those
-    /// that it does not find.
+    /// Prepares for signing, while the caller holds the account's lock. It chooses the first seq,
+    /// finishes earlier payments, searches for the requests' idempotency keys, and checks that the
+    /// account can afford the requests that were not found.
     async fn prepare(
         &self,
         signer: &Checked,
@@ -405,7 +442,7 @@ impl Sender<'_> {
         let (plan, account) =
             self.choose_seq(&payer, first.seq, &self.journal.recent()?, patience).await?;
         let (sign_at, has_cleared) = (plan.sign_at, !plan.resend.is_empty());
-        let resent = self.clear(plan.resend, patience).await?;
+        let resent = self.settle_earlier(plan.resend, patience).await?;
         self.check_ancestors(requests, sign_at)?;
         let nonce_of =
             |request: &&Request| Some(search::nonce(&public, request.idempotency_key.as_ref()?));
@@ -447,9 +484,10 @@ impl Sender<'_> {
         Ok(Prepared { sign_at, resent, found })
     }
 
-    /// The endpoint's balance, less this wallet's payments below `sign_at` that it has not applied
-    /// yet. A payment that the account cannot afford would block all later ones.
-    fn balance(&self, said: &Said, sign_at: Seq) -> Result<Amount> {
+    /// Returns the balance that the endpoint reports, minus this wallet's paid payments below
+    /// `sign_at` that the endpoint has not applied yet. The correction matters because a payment
+    /// that the account cannot afford would block all later ones.
+    fn balance(&self, said: &ReportedAccount, sign_at: Seq) -> Result<Amount> {
         let mut balance = said.balance;
         for seq in (said.next.0..sign_at.0).rev().take(UNAPPLIED_MAX).map(Seq) {
             if self.journal.state(seq)? == State::Paid
@@ -463,8 +501,9 @@ impl Sender<'_> {
         Ok(balance)
     }
 
-    /// Records payments with the receipts that some have, releases the lock, and delivers them. If
-    /// the call is cancelled, the first two still happen in this order.
+    /// Records `entries` and any known `receipts` in the journal, releases the lock, and delivers
+    /// the payments. The write runs on another thread that owns the lock, so it completes before
+    /// the lock is released even if this future is dropped.
     async fn record(
         &self,
         lock: LockedJournal,
@@ -476,7 +515,7 @@ impl Sender<'_> {
         let write = move || {
             let held = lock.record_all(&wanted)?;
             if !receipts.is_empty() {
-                journal.secure(&held).and_then(|()| journal.finish(&receipts))?;
+                journal.make_durable(&held).and_then(|()| journal.finish(&receipts))?;
             }
             Ok(held)
         };
@@ -485,22 +524,27 @@ impl Sender<'_> {
         };
         match off_thread(write).await {
             Ok(held) => Ok(self.deliver(held, patience).await),
-            // The write has failed half-way, so a later call may send the payments.
-            Err(error) if entries.iter().any(is_held) => Ok(held_up(entries, &error.into())),
+            // The write failed half-way, and a later call may send the payments that were stored.
+            // So report them as signed and unfinished.
+            Err(error) if entries.iter().any(is_held) => {
+                Ok(unfinished_outcomes(entries, &error.into()))
+            }
             Err(error) => Err(error.into()),
         }
     }
 
-    /// Chooses the seq to sign, and returns the endpoint's data about the account. If this wallet's
-    /// own payments do not explain the endpoint's next seq, a signed state must confirm it. That
-    /// takes an epoch if the key was just used elsewhere.
+    /// Chooses the seq to sign. Returns the plan, and the account as the endpoint reports it.
+    ///
+    /// The endpoint may report a higher next seq than this wallet's own payments explain. We then
+    /// believe it only if a state signed by the committee confirms it. If the signing key was just
+    /// used elsewhere, such a state takes an epoch to appear.
     async fn choose_seq(
         &self,
         payer: &Address,
         asked: Option<Seq>,
         held: &BTreeMap<Seq, State>,
         patience: Patience,
-    ) -> Result<(Plan, Said)> {
+    ) -> Result<(Plan, ReportedAccount)> {
         let (mut shown, mut backoff) = (None, Backoff::new(patience));
         loop {
             let said = self.account(payer, patience).await?;
@@ -512,14 +556,17 @@ impl Sender<'_> {
                 Err(PlanError::Gap { missing, .. }) => (*missing, false),
                 Err(error) => return Err((*error).into()),
             };
-            // The earlier payment may be settled already. One query is enough, since sending it
-            // again is harmless.
-            if said.next <= sign_at && (!is_blocked || shown.is_some()) {
+            // If the endpoint's next seq is above a payment that we would resend, that payment may
+            // already be settled, so ask for a proof of the next seq. One attempt is enough,
+            // because resending a settled payment is harmless.
+            let needs_proof = is_blocked && shown.is_none();
+            let is_endpoint_ahead = said.next > sign_at;
+            if !is_endpoint_ahead && !needs_proof {
                 return Ok((plan?, said));
             }
-            let known = self.shown_next(payer).await.map_or(Seq(0), |next| next.seq);
+            let known = self.proven_next_seq(payer).await.map_or(Seq(0), |next| next.seq);
             shown = shown.max(Some(known));
-            if known < said.next && said.next > sign_at {
+            if is_endpoint_ahead && known < said.next {
                 self.endpoint.fail_over();
                 if !backoff.pause().await {
                     return Err(SendError::NextSeq { said: said.next, shown: known });
@@ -528,16 +575,18 @@ impl Sender<'_> {
         }
     }
 
-    /// The account's next seq in a state signed by its committee.
-    async fn shown_next(&self, payer: &Address) -> Option<NextSeq> {
-        let reply = self.endpoint.ask(Query::Proof(self.show(payer))).await.ok()?;
+    /// Fetches and verifies the account's next seq in a state that its committee has signed.
+    /// Returns `None` on any failure.
+    async fn proven_next_seq(&self, payer: &Address) -> Option<NextSeq> {
+        let reply = self.endpoint.ask(Query::Proof(self.with_prefix(payer))).await.ok()?;
         self.network.next_seq(self.endpoint, payer, &reply).await.ok()
     }
 
     /// Whether the endpoint proves that `seq` was unused a short time ago, by this device's clock.
     /// It makes one attempt.
     async fn is_recently_unused(&self, payer: &Address, seq: Seq) -> bool {
-        let Ok(Some(next)) = tokio::time::timeout(PROOF_WAIT_MAX, self.shown_next(payer)).await
+        let Ok(Some(next)) =
+            tokio::time::timeout(PROOF_WAIT_MAX, self.proven_next_seq(payer)).await
         else {
             return false;
         };
@@ -547,20 +596,21 @@ impl Sender<'_> {
         next.seq <= seq && age <= PROOF_AGE_MAX.saturating_add(epochs)
     }
 
-    async fn account(&self, payer: &Address, patience: Patience) -> Result<Said> {
+    async fn account(&self, payer: &Address, patience: Patience) -> Result<ReportedAccount> {
         let mut backoff = Backoff::new(patience);
         loop {
-            let said =
-                self.endpoint.ask(Query::Account(self.show(payer))).await.and_then(|account| {
+            let said = self.endpoint.ask(Query::Account(self.with_prefix(payer))).await.and_then(
+                |account| {
                     let (next, balance) =
                         (Seq(field(&account, "next_seq")?), Amount(field(&account, "balance")?));
-                    Ok(Said { next, balance })
-                });
+                    Ok(ReportedAccount { next, balance })
+                },
+            );
             let Err(error) = said else { return said.map_err(SendError::Call) };
             if error.is(&["unknown_account"]) {
                 let message = format!(
                     "{} has never received a payment and has nothing to spend",
-                    self.show(payer)
+                    self.with_prefix(payer)
                 );
                 return Err(SendError::Refused { kind: "unknown_account", message });
             }
@@ -571,9 +621,9 @@ impl Sender<'_> {
         }
     }
 
-    /// Sends recorded payments again until each is paid or dead. Returns those that other calls had
-    /// left behind.
-    async fn clear(
+    /// Resends the recorded payments at `seqs` until each is paid or dead. Returns the outcomes of
+    /// those that earlier calls had abandoned.
+    async fn settle_earlier(
         &self,
         seqs: Vec<Seq>,
         patience: Patience,
@@ -604,15 +654,16 @@ impl Sender<'_> {
         Ok(resent)
     }
 
-    fn show(&self, address: &Address) -> crate::Address {
+    fn with_prefix(&self, address: &Address) -> crate::Address {
         crate::Address::new(self.network.prefix(), *address)
     }
 }
 
-/// The lowest open payment without an idempotency key that equals `request` and that no other call
-/// is sending. This call claims it.
+/// Finds and claims the payment that `request` should resume: the lowest open payment without an
+/// idempotency key that has the same terms and that no other call is sending.
 ///
-/// Fails with [`SendError::Equal`] if the request names another seq: it would be a second payment.
+/// Fails with [`SendError::Equal`] if the request names another seq, because that would make a
+/// second payment.
 pub fn earlier(journal: &Journal, request: &Request) -> Result<Option<Entry>> {
     if request.again || request.idempotency_key.is_some() {
         return Ok(None);
@@ -633,8 +684,8 @@ pub fn earlier(journal: &Journal, request: &Request) -> Result<Option<Entry>> {
     Ok(None)
 }
 
-/// How far to deliver a payment. At an object, every stage after `final` is the object's reply, for
-/// which the sender waits afterwards.
+/// Limits the stage that delivery waits for to `final` if the payee is an object. For an object,
+/// every later stage means the object's reply, which the sender awaits separately.
 fn until_reply(payee: &Address, patience: Patience) -> Patience {
     if payee.is_object() {
         Patience { wait: patience.wait.min(Progress::Final), ..patience }
@@ -643,9 +694,9 @@ fn until_reply(payee: &Address, patience: Patience) -> Patience {
     }
 }
 
-/// Notes whether an earlier call has signed the payments. The first one also names what was sent
-/// again before it.
-fn marked(
+/// Sets `resumed` on each successful outcome, and attaches the list of `resent` payments to the
+/// first of them.
+fn annotate_outcomes(
     mut outcomes: Vec<Outcome>,
     resumed: bool,
     mut resent: Vec<(Seq, PaymentId, State)>,
@@ -656,12 +707,13 @@ fn marked(
     outcomes
 }
 
-/// The outcomes of recorded payments that cannot be sent because of an error.
-fn held_up(entries: Vec<Entry>, error: &SendError) -> Vec<Outcome> {
-    entries.into_iter().map(|entry| (entry.clone(), Err(error.holding_up(&entry)))).collect()
+/// Returns an `Unfinished` outcome for each of the recorded payments that `error` prevents from
+/// being sent.
+fn unfinished_outcomes(entries: Vec<Entry>, error: &SendError) -> Vec<Outcome> {
+    entries.into_iter().map(|entry| (entry.clone(), Err(error.to_unfinished(&entry)))).collect()
 }
 
-/// Runs a write, which waits for the disk, without holding up other tasks.
+/// Runs a blocking disk write on another thread, so that it does not hold up other tasks.
 async fn off_thread<T: Send + 'static>(
     write: impl FnOnce() -> std::result::Result<T, JournalError> + Send + 'static,
 ) -> std::result::Result<T, JournalError> {

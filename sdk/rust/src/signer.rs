@@ -37,14 +37,14 @@ pub trait Signer: CloneSigner + Send + Sync + 'static {
     /// The public key.
     fn public_key(&self) -> [u8; 32];
 
-    /// The signature of the 32 bytes that identify a payment or a call.
+    /// Signs `id`, the 32 bytes that identify a payment or a call.
     fn sign(&self, id: [u8; 32]) -> Signing<'_>;
 }
 
-/// Lets a client keep a signer that it was given by reference. Every [`Signer`] that is `Clone` has
-/// it.
+/// Lets a client keep a signer that it was given by reference. It is implemented for every
+/// [`Signer`] that is `Clone`.
 pub trait CloneSigner {
-    /// A clone.
+    /// Returns a shared clone of the signer.
     fn clone_signer(&self) -> Arc<dyn Signer>;
 }
 
@@ -97,7 +97,8 @@ impl Checked {
         Ok(self.sign_all(&[id]).await?[0])
     }
 
-    /// One signature for each id. Verifying them together takes less than half the time.
+    /// Signs each of `ids`, and verifies the signatures as a batch, which takes less than half the
+    /// time of verifying them one by one.
     pub(crate) async fn sign_all(&self, ids: &[Digest]) -> Result<Vec<Signature>> {
         let (public, mut signed) = (self.public()?, Vec::new());
         for id in ids {

@@ -1,9 +1,16 @@
 //! One WebSocket to one endpoint, which carries any number of calls and subscriptions.
 //!
 //! A task reads and writes the socket. It passes each reply to the call with the same id, and each
-//! event to the inbox of its subscription. It never waits for a caller, so a slow reader of one
+//! event to the *inbox* of its subscription. It never waits for a caller, so a slow reader of one
 //! subscription delays nothing else. If the endpoint sends something malformed or falls silent, the
 //! task ends, and every call and subscription fails with a retryable error.
+//!
+//! One `Subscription` can combine several getters of an object, which are called its *parts*. When
+//! the object changes, the endpoint sends one event for each affected part. These events together
+//! are a *change*, and the reader gets them only once all have arrived.
+//!
+//! Instead of a getter's whole new answer, the endpoint may send a *patch*, which is the difference
+//! from the previous answer.
 
 use crate::error::{bad_reply, check, field, unreadable};
 use crate::{Error, Result, lock};
@@ -23,26 +30,27 @@ use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
 use tokio_tungstenite::tungstenite::{self, Message, http::Uri};
 
-/// Longest time to connect.
+/// The time limit for connecting.
 const OPEN: Duration = Duration::from_secs(5);
 /// How long a node waits for the outcome of a call that has no `timeout_ms`.
 const WAIT_MS_DEFAULT: u32 = 5_000;
-/// How much later than that its reply may come.
+/// The extra time that we allow for a reply, beyond the time that the node may wait.
 const GRACE: Duration = Duration::from_secs(5);
-/// A node pings every 20 seconds.
+/// The time without any message after which the socket counts as dead. A node pings every 20
+/// seconds.
 const SILENCE: Duration = Duration::from_secs(30);
-/// How often these times are checked.
+/// The interval at which the task checks for overdue replies and silence.
 const TICK: Duration = Duration::from_millis(500);
-/// A node works on 256 calls of a socket at a time. More would wait unread, and seem to be
-/// unanswered.
+/// The maximum number of calls in flight. A node works on 256 calls of a socket at a time, and
+/// further ones would wait unread and appear to have timed out.
 const CALLS_MAX: usize = 200;
-/// A node's replies have at most 8 MiB by default.
+/// The maximum size of a message, in bytes. A node's replies have at most 8 MiB by default.
 const MESSAGE_BYTES_MAX: usize = 16 << 20;
-/// Most bytes of events that wait for one reader.
+/// The maximum total size of the events that wait in one inbox, in bytes.
 const INBOX_BYTES_MAX: u32 = 2 << 20;
-/// The size of an event beside its answer, about.
+/// The approximate size of an event without its answer, in bytes.
 const EVENT_BYTES: usize = 256;
-/// Longest id of a subscription.
+/// The maximum length of a subscription's id, in bytes.
 const SUBSCRIPTION_BYTES_MAX: usize = 256;
 
 trait Transport: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -50,12 +58,13 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Transport for T {}
 
 type WebSocket = WebSocketStream<Box<dyn Transport>>;
 
-/// Dropping it closes the socket.
+/// A handle to the socket and its task. Dropping it closes the socket.
 pub(crate) struct Socket {
     state: Arc<Mutex<State>>,
     calls: Arc<Semaphore>,
     task: AbortHandle,
-    /// A forked process must not use its parent's socket.
+    /// The id of the process that opened the socket. A forked process must not use its parent's
+    /// socket.
     process: u32,
 }
 
@@ -65,31 +74,33 @@ pub(crate) struct Subscription {
     state: Arc<Mutex<State>>,
     ids: Vec<String>,
     events: mpsc::UnboundedReceiver<Result<Queued>>,
-    /// The newest event of each getter, or null.
+    /// The newest event of each getter, or null before its first one.
     parts: Vec<Value>,
 }
 
-/// An event, with its inbox's `part` and the room that it takes there. Among parts, null marks the
-/// end of a change.
+/// A queued event, the index of the getter that it belongs to, and the permit for the space that it
+/// occupies in its inbox. If the subscription has several parts, a null event marks the end of a
+/// change.
 type Queued = (Value, Option<usize>, OwnedSemaphorePermit);
 
 struct State {
-    /// The messages to write, or why the socket has ended.
+    /// The queue of messages to write, or the error with which the socket has ended.
     outgoing: Result<mpsc::UnboundedSender<String>>,
     next_id: u64,
-    /// Calls stay here until their reply comes, even if their caller has given up.
+    /// The calls that await a reply, by id. A call stays here even if its caller has given up.
     pending: BTreeMap<u64, Pending>,
     inboxes: BTreeMap<String, Inbox>,
-    /// The inboxes with a `part` whose change has not ended yet.
+    /// The ids of the inboxes that still await the end of the current change. Only inboxes that are
+    /// one part of a combined subscription are listed.
     changed: BTreeSet<String>,
-    heard: Instant,
+    last_message_at: Instant,
 }
 
 struct Pending {
     due: Instant,
     reply: oneshot::Sender<Result<Value>>,
-    /// For `smt_subscribe`. The task opens the inbox, because the first event may follow the reply
-    /// at once.
+    /// The inbox to register if the call is `smt_subscribe`. The task registers it rather than the
+    /// caller, because the first event may follow the reply immediately.
     inbox: Option<Inbox>,
     _turn: Option<OwnedSemaphorePermit>,
 }
@@ -99,7 +110,7 @@ struct Inbox {
     room: Arc<Semaphore>,
     /// The answer to which the next patch applies.
     answer: Vec<u8>,
-    /// Its place among several getters that share `events`.
+    /// The index of this inbox's getter, if several getters share `events`.
     part: Option<usize>,
 }
 
@@ -117,7 +128,7 @@ impl Socket {
             pending,
             inboxes,
             changed,
-            heard: Instant::now(),
+            last_message_at: Instant::now(),
         };
         let state = Arc::new(Mutex::new(state));
         let task = tokio::spawn(Task(state.clone()).run(socket, to_write)).abort_handle();
@@ -202,8 +213,9 @@ impl Drop for Socket {
 }
 
 impl Subscription {
-    /// The next event. For several getters it lists all their `parts` after a change. An error is
-    /// the end.
+    /// Returns the next event. If the subscription combines several getters, this waits until a
+    /// change is complete, and returns one event whose field `parts` has the newest event of each
+    /// getter. An error ends the subscription.
     pub(crate) async fn next(&mut self) -> Result<Value> {
         loop {
             match self
@@ -264,12 +276,14 @@ impl State {
 
     fn unsubscribe(&mut self, id: &str) {
         if self.inboxes.remove(id).is_some() {
-            // Nobody waits for the reply, and a socket that has ended has no subscriptions.
+            // Ignore the result. Nobody needs the reply, and sending fails only if the socket has
+            // ended, which also ends its subscriptions.
             drop(self.send("smt_unsubscribe", &json!({ "subscription": id }), None, None, None));
         }
     }
 
-    /// Takes a message of the endpoint. An error ends the socket.
+    /// Handles a text message from the endpoint, which is a reply or an event. An error ends the
+    /// socket.
     fn receive(&mut self, bytes: &[u8]) -> Result<()> {
         let mut message: Value = serde_json::from_slice(bytes)
             .map_err(|_| bad_reply("the endpoint has sent a message that is no JSON"))?;
@@ -295,15 +309,15 @@ impl State {
         Ok(())
     }
 
-    /// Takes a binary message, and delivers it like an event with the whole answer. An error ends
-    /// the socket.
+    /// Handles a binary message, which is a patch to a getter's last answer, and delivers an event
+    /// with the whole new answer. An error ends the socket.
     fn receive_patch(&mut self, bytes: &[u8]) -> Result<()> {
         let malformed = || bad_reply("the endpoint has sent a malformed patch");
         let frame = Frame::parse(bytes).ok_or_else(malformed)?;
         let id = frame.subscription.to_string();
         let Some(inbox) = self.inboxes.get_mut(&id) else { return self.end_change(frame.has_more) };
         inbox.answer = patch::apply(&inbox.answer, frame.patch).ok_or_else(malformed)?;
-        // What counts is the size in memory, because a short patch can make a long answer.
+        // Charge the inbox for the size in memory, because a short patch can produce a long answer.
         let size = 2 * inbox.answer.len() + EVENT_BYTES;
         let event =
             json!({ "ordinal": frame.ordinal.to_string(), "answer": hex::encode(&inbox.answer) });
@@ -311,7 +325,8 @@ impl State {
         self.end_change(frame.has_more)
     }
 
-    /// Marks the end of a change in the inboxes that wait for it, unless more of it follows.
+    /// Sends the end-of-change marker to the inboxes in `changed`, unless `has_more` indicates that
+    /// further events of this change follow.
     fn end_change(&mut self, has_more: bool) -> Result<()> {
         while !has_more && let Some(id) = self.changed.first().cloned() {
             self.deliver(json!({ "subscription": id, "event": null }), EVENT_BYTES)?;
@@ -322,16 +337,16 @@ impl State {
 
     fn deliver(&mut self, mut news: Value, bytes: usize) -> Result<()> {
         let id: String = field(&news, "subscription")?;
-        // Events may be under way when a subscription ends.
+        // Ignore an unknown subscription, because events may still be in flight when one ends.
         let Some(inbox) = self.inboxes.get(&id) else { return Ok(()) };
         self.changed.extend(inbox.part.map(|_| id.clone()));
-        let slow = || Error::passing("slow_reader", "events came faster than they were read");
+        let slow = || Error::transient("slow_reader", "events came faster than they were read");
         let room = u32::try_from(bytes).map_or(INBOX_BYTES_MAX, |bytes| bytes.min(INBOX_BYTES_MAX));
         let queued = match news["closed"].as_str() {
             Some("finished") => Err(Error::new("pruned", "the node no longer has what comes next")),
             Some("slow_reader") => Err(slow()),
             Some("behind") => {
-                Err(Error::passing("behind", "the node has no recent state of the shard"))
+                Err(Error::transient("behind", "the node has no recent state of the shard"))
             }
             Some(_) => Err(lost("the node has ended the subscription")),
             None => match inbox.room.clone().try_acquire_many_owned(room) {
@@ -346,11 +361,13 @@ impl State {
         Ok(())
     }
 
-    /// Fails if the endpoint is overdue. Ends subscriptions whose caller gave up before it had the
-    /// reply.
+    /// Fails if a reply is overdue or the endpoint has been silent for too long. Also ends the
+    /// subscriptions whose caller gave up before the reply came.
     fn tick(&mut self, now: Instant) -> Result<()> {
-        if now > self.heard + SILENCE || self.pending.values().any(|pending| now > pending.due) {
-            return Err(Error::passing("no_answer", "the endpoint has not answered in time"));
+        if now > self.last_message_at + SILENCE
+            || self.pending.values().any(|pending| now > pending.due)
+        {
+            return Err(Error::transient("no_answer", "the endpoint has not answered in time"));
         }
         let abandoned = self.inboxes.iter().filter(|(_, inbox)| inbox.events.is_closed());
         for id in abandoned.map(|(id, _)| id.clone()).collect::<Vec<_>>() {
@@ -370,7 +387,8 @@ impl State {
     }
 }
 
-/// However the task ends, even with its runtime, nobody is left waiting for it.
+/// The task that reads and writes the socket. Dropping it fails all calls and subscriptions, so
+/// that nobody is left waiting even if the runtime shuts down.
 struct Task(Arc<Mutex<State>>);
 
 impl Task {
@@ -379,7 +397,7 @@ impl Task {
         let read = async {
             while let Some(message) = reader.next().await {
                 let (message, mut state) = (message.map_err(lost)?, lock(&self.0));
-                state.heard = Instant::now();
+                state.last_message_at = Instant::now();
                 match message {
                     Message::Text(text) => state.receive(text.as_bytes())?,
                     Message::Binary(bytes) => state.receive_patch(&bytes)?,
@@ -418,11 +436,12 @@ impl Drop for Task {
 }
 
 fn lost(why: impl std::fmt::Display) -> Error {
-    Error::passing("disconnected", format!("the connection has failed: {why}"))
+    Error::transient("disconnected", format!("the connection has failed: {why}"))
 }
 
-/// A node that refuses the handshake says why. A server that answers it with any other page is no
-/// node, unless its status means that it is busy or that its proxy cannot reach it.
+/// Classifies a failure to open the socket. A node that refuses the handshake sends a JSON-RPC
+/// error with the reason. A server that sends any other page is not a node, unless its status means
+/// that it is busy or that its proxy cannot reach it.
 fn not_opened(error: Box<dyn std::error::Error + Send + Sync>) -> Error {
     let Some(tungstenite::Error::Http(page)) = error.downcast_ref() else { return lost(error) };
     let reply =

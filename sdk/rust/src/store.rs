@@ -1,14 +1,17 @@
-//! Small files that survive a power cut completely or not at all, and locks that end with their
-//! process. Or the same in memory.
+//! A store of small files that are written atomically and durably, with locks that are released
+//! when their process ends. It can also be kept in memory.
 //!
-//! A file is written and synced under a temporary name in `tmp`, gets its name, and then its
+//! A file is written and synced under a temporary name in `tmp`, then given its name, and then its
 //! directory is synced. [`Store::create`] names it with a hard link, which fails if the name
 //! exists, so two processes never overwrite each other.
 //!
-//! Syncing each of many files would take long. So [`Store::create_all`] writes their contents into
-//! one *pack* in `packs`, and links all their names to one small file that points to it. A pack
-//! begins with a row for each name: 16 bytes of the name's hash, and the offset and length of its
-//! content (u32, little endian).
+//! Syncing each of many files would be slow. So [`Store::create_all`] writes all their contents
+//! into one file in `packs`, a *pack*. It then writes one small pointer file that contains the
+//! pack's name. Each of the requested names becomes a hard link to that pointer file. A reader
+//! follows the pointer, and looks its file's name up in the pack.
+//!
+//! A pack begins with a row for each name: 16 bytes of the name's hash, and the offset and length
+//! of its content (u32, little endian).
 
 use crate::durable::{make_dir, sync_dir};
 use crate::key::random;
@@ -20,20 +23,20 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// A temporary file of this age was left by a crash. If its writer lives after all, the write
-/// fails.
+/// The age at which a temporary file counts as left by a crash, and is removed. If its writer is
+/// still alive, that write fails.
 const ABANDONED: Duration = Duration::from_secs(3_600);
 
-/// Most names of one file. NTFS allows 1,024.
+/// The maximum number of hard links to one file. NTFS allows 1,024.
 const LINKS_MAX: usize = 1_000;
 
-/// Begins a file that points to a pack. The pack's name follows, as 16 bytes.
+/// The first bytes of a file that points to a pack. The pack's name follows, as 16 bytes.
 const POINTER: &[u8] = b"this is in pack ";
 
 /// The length of a pack's row.
 const ROW_BYTES: usize = 24;
 
-/// A directory. Names are paths relative to it.
+/// A directory, on disk or in memory. File names are paths relative to it.
 #[derive(Clone, Debug)]
 pub(crate) struct Store {
     dir: PathBuf,
@@ -55,8 +58,8 @@ pub(crate) struct Lock {
 
 impl Drop for Lock {
     fn drop(&mut self) {
-        // Closing the file is not enough, because a child that another thread is just starting has
-        // a copy of it.
+        // Unlock explicitly. Closing the file is not enough, because a child process that another
+        // thread is just spawning holds a copy of the descriptor.
         if let Some(file) = &self.file {
             drop(file.unlock());
         }
@@ -75,7 +78,7 @@ impl Store {
         Store { dir: PathBuf::new(), memory: Some(Arc::default()) }
     }
 
-    /// A directory in this one. The first write creates it.
+    /// Returns the store for a subdirectory, which the first write creates.
     pub(crate) fn within(&self, name: &str) -> Store {
         Store { dir: self.path(name), memory: self.memory.clone() }
     }
@@ -91,7 +94,8 @@ impl Store {
         }
     }
 
-    /// A file of at most `max` bytes, if it exists.
+    /// Reads a file, or returns `None` if it does not exist. Fails if a file on disk has more than
+    /// `max` bytes.
     pub(crate) fn read(&self, name: &str, max: usize) -> io::Result<Option<Vec<u8>>> {
         if let Some(memory) = &self.memory {
             return Ok(lock(memory).files.get(&self.path(name)).cloned());
@@ -125,15 +129,18 @@ impl Store {
         entries.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect()
     }
 
-    /// Writes a file unless the name exists, and tells whether it did. Either way the name is
-    /// durable afterwards.
+    /// Writes a file unless the name exists, and returns whether it wrote the file. Either way, the
+    /// name is durable afterwards.
     pub(crate) fn create(&self, name: &str, bytes: &[u8]) -> io::Result<bool> {
         Ok(self.create_all(&[(name.to_owned(), bytes)])?.is_empty())
     }
 
-    /// Like [`create`](Self::create) for files of one directory, with a few syncs in all. Returns
-    /// the names that have existed. A crash may leave only the first ones. Files that were written
-    /// together share their lock.
+    /// Like [`create`](Self::create), but for many files in one directory, with only a few syncs in
+    /// total. Returns the names that already existed.
+    ///
+    /// After a crash, the first few of `files` may exist without the rest, but each existing file
+    /// is complete. Files that were written together are hard links to one file, so locking one of
+    /// them locks them all.
     pub(crate) fn create_all(
         &self,
         files: &[(String, impl AsRef<[u8]>)],
@@ -209,7 +216,7 @@ impl Store {
         names.first().map_or(Ok(()), |name| self.sync(name))
     }
 
-    /// Makes a name durable, or its removal.
+    /// Makes the creation or removal of `name` durable, by syncing its directory.
     pub(crate) fn sync(&self, name: &str) -> io::Result<()> {
         crash::point()?;
         if self.memory.is_some() {
@@ -219,7 +226,8 @@ impl Store {
         }
     }
 
-    /// Locks a file. `None` if it is locked, also by this process, or if it does not exist.
+    /// Tries to lock a file. Returns `None` if it does not exist or is already locked, even by this
+    /// process.
     pub(crate) fn try_lock(&self, name: &str) -> io::Result<Option<Lock>> {
         let path = self.path(name);
         let held = match &self.memory {
@@ -236,11 +244,12 @@ impl Store {
                 Some((Err(TryLockError::WouldBlock), _)) | None => None,
             },
         };
-        // The last holder may have removed it.
+        // Check that the file still exists, because the previous holder of the lock may have
+        // removed it.
         Ok(if self.has(name)? { held } else { None })
     }
 
-    /// Removes what crashes have left.
+    /// Removes the temporary files that crashes have left behind.
     pub(crate) fn sweep(&self) -> io::Result<()> {
         for path in self.list("tmp")?.iter().map(|name| self.path("tmp").join(name)) {
             let written = fs::metadata(&path).and_then(|metadata| metadata.modified());
@@ -251,7 +260,8 @@ impl Store {
         Ok(())
     }
 
-    /// Creates the directory of `path`, and a temporary file that only the owner can read.
+    /// Creates the parent directory of `path`, then writes and syncs `bytes` to a temporary file
+    /// that only the owner can read. Returns the temporary file's path.
     fn prepare(&self, path: &Path, bytes: &[u8]) -> io::Result<PathBuf> {
         make_dir(path.parent().unwrap_or(&self.dir))?;
         make_dir(&self.path("tmp"))?;
@@ -271,7 +281,7 @@ fn pack_file(id: &[u8]) -> String {
     format!("packs/{}", hex::encode(id))
 }
 
-/// The content that a pack has for a name, up to `max` bytes.
+/// Reads up to `max` bytes of the content that `pack` holds for `name`.
 fn unpack(mut pack: &File, name: &str, max: usize) -> io::Result<Vec<u8>> {
     let (rows, hash) = (read_up_to(pack, LINKS_MAX * ROW_BYTES)?, blake3::hash(name.as_bytes()));
     let row = rows.chunks_exact(ROW_BYTES).find(|row| row[..16] == hash.as_bytes()[..16]);
@@ -298,7 +308,7 @@ fn existing<T>(outcome: io::Result<T>) -> io::Result<Option<T>> {
 pub(crate) mod crash {
     #[cfg(test)]
     thread_local! {
-        /// This thread's writes fail after so many more points.
+        /// The number of crash points that this thread may still pass before its writes fail.
         pub(crate) static AFTER: std::cell::Cell<Option<u32>> = const { std::cell::Cell::new(None) };
     }
 

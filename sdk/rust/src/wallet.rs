@@ -1,4 +1,7 @@
 //! Payments that happen at most once. The rules are in [`send`](crate::send).
+//!
+//! Each payment is stored in a *journal* before it is sent. It stays *open* there until a caller
+//! has received its outcome, so that repeating a call resumes the payment instead of paying again.
 
 mod payouts;
 mod relay;
@@ -28,17 +31,17 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// A stage that a wallet can wait for. If the payee is an object, both stages after `Final` stand
-/// for its verified answer.
+/// A stage that a wallet can wait for. If the payee is an object, waiting for either stage after
+/// `Final` means waiting for the object's verified answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Stage {
-    /// It is paid, irrevocably. A receipt proves that. An object can still refuse it, and then
-    /// returns the amount.
+    /// The payment is irrevocably paid, as a receipt proves. An object can still refuse it, and
+    /// then returns the amount.
     Final,
-    /// A cut of the payer's shard has it, according to the endpoint.
+    /// A cut of the payer's shard includes the payment, according to the endpoint.
     Snapshotted,
-    /// The payee can spend it, according to the endpoint.
+    /// The payee can spend the money, according to the endpoint.
     Credited,
 }
 
@@ -46,17 +49,17 @@ pub enum Stage {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct OpenPayment {
-    /// Its id, in hex.
+    /// The payment's id, in hex.
     pub id: String,
-    /// Its number among the payer's payments.
+    /// The payment's sequence number among the payer's payments.
     pub seq: u64,
-    /// Who is paid.
+    /// The payee's address.
     pub payee: Address,
-    /// Base units, without the fee.
+    /// The amount in base units, without the fee.
     pub amount: u64,
     /// The note to the payee.
     pub memo: Vec<u8>,
-    /// The key under which it was signed.
+    /// The idempotency key under which the payment was signed.
     pub idempotency_key: Option<String>,
 }
 
@@ -68,9 +71,9 @@ pub struct OpenPayment {
 pub struct Wallet {
     connection: Connection,
     signer: Arc<dyn Signer>,
-    /// `None` for the default.
+    /// The wallet's folder, or `None` for the default one.
     folder: Option<PathBuf>,
-    /// The network's directory.
+    /// The network's directory within the folder, which is resolved on first use.
     store: Arc<OnceLock<Store>>,
     idempotency_period: Duration,
 }
@@ -84,8 +87,8 @@ impl Wallet {
         Wallet { connection, signer, folder, store: Arc::default(), idempotency_period }
     }
 
-    /// A wallet that forgets its open payments and idempotency keys with its last clone. For tests
-    /// and for keys that are used once.
+    /// Creates a wallet whose journal is in memory, so that its open payments and idempotency keys
+    /// are lost when the last clone is dropped. Use it for tests and for keys that are used once.
     pub fn in_memory(connection: &Connection, signer: &dyn Signer) -> Wallet {
         Wallet {
             store: Arc::new(Store::in_memory().into()),
@@ -93,21 +96,21 @@ impl Wallet {
         }
     }
 
-    /// The same wallet, but each function gives up after this time instead of after that of its
-    /// connection.
+    /// Returns a copy of this wallet whose functions give up after `timeout`, instead of after the
+    /// connection's timeout.
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> Wallet {
         Wallet { connection: self.connection.with_timeout(timeout), ..self.clone() }
     }
 
-    /// The same wallet, but [`pay_once`](Self::pay_once) searches so far back instead of 24 hours.
-    /// Zero turns the search off.
+    /// Returns a copy of this wallet whose [`pay_once`](Self::pay_once) searches back over
+    /// `idempotency_period` instead of 24 hours. Zero turns the search off.
     #[must_use]
     pub fn with_idempotency_period(&self, idempotency_period: Duration) -> Wallet {
         Wallet { idempotency_period, ..self.clone() }
     }
 
-    /// The address of its account.
+    /// The address of the wallet's account.
     pub async fn address(&self) -> Result<Address> {
         Checked::new(&*self.signer).address(self.connection.prefix().await?)
     }
@@ -144,22 +147,22 @@ impl Wallet {
         self.connection.since(start).call("smt_faucet", &params).await.map(drop)
     }
 
-    /// Pays the amount and the fee, verifies the receipt, and waits until the payment has reached a
-    /// stage. With `None` that is [`Stage::Final`] for a key, and the verified
-    /// [answer](Payment::answer) for an object.
+    /// Pays the amount and the fee, verifies the receipt, and waits until the payment has reached
+    /// the stage `wait`. With `None`, it waits for [`Stage::Final`] if the payee is a key, and for
+    /// the verified [answer](Payment::answer) if it is an object.
     ///
-    /// Each call is a new payment, unless an equal one without an idempotency key is
-    /// [open](Self::open_payments) and no other call is sending it. Then that one is continued, and
-    /// the result is [`replayed`](Payment::replayed). Prefer [`pay_once`](Self::pay_once) where you
-    /// have a name for the payment, such as an order's number.
+    /// Each call makes a new payment, unless an equal one without an idempotency key is
+    /// [open](Self::open_payments) and no other call is sending it. In that case the call resumes
+    /// the open payment, and the result is [`replayed`](Payment::replayed). Prefer
+    /// [`pay_once`](Self::pay_once) if you have a name for the payment, such as an order's number.
     ///
     /// # Errors
-    /// - `outcome_unknown`: it is signed, and may be paid now or later. Repeat the call. The same
-    ///   holds if you drop the future.
-    /// - `paid`: it is final, but has not reached `wait` in time. Do not repeat the call.
-    /// - [`refused`](Error::refused): the object has refused it, and the amount is on its way back.
-    ///   The details have the payment's `id`.
-    /// - `void`: something else has taken its seq, so nothing was paid.
+    /// - `outcome_unknown`: the payment is signed, and may be paid now or later. Repeat the call.
+    ///   The same holds if you drop the future.
+    /// - `paid`: the payment is final, but has not reached `wait` in time. Do not repeat the call.
+    /// - [`refused`](Error::refused): the object has refused the payment, and the amount is on its
+    ///   way back. The details have the payment's `id`.
+    /// - `void`: something else has taken the payment's seq, so nothing was paid.
     /// - After any other error, this call has signed nothing.
     pub async fn pay(
         &self,
@@ -171,17 +174,18 @@ impl Wallet {
         self.send(None, payee, amount, memo.as_ref(), wait.into()).await
     }
 
-    /// Like [`pay`](Self::pay), but all calls with this idempotency key (1 to 255 bytes) stand for
-    /// one payment.
+    /// Like [`pay`](Self::pay), but all calls with the same idempotency key (1 to 255 bytes) result
+    /// in one payment.
     ///
-    /// The journal knows its own keys for ever. For a key that another device has used, the wallet
-    /// searches the account's payments of the [idempotency period](Self::with_idempotency_period).
-    /// If that search is incomplete, it signs nothing and fails with `outcome_unknown`.
+    /// The journal remembers its own keys for ever. To find a key that another device has used, the
+    /// wallet searches the account's payments within the [idempotency
+    /// period](Self::with_idempotency_period). If that search is incomplete, it signs nothing and
+    /// fails with `outcome_unknown`.
     ///
     /// # Errors
-    /// Also `idempotency_mismatch` if the key was used with another payee, amount or memo. After a
-    /// refusal, pay with a new key. There is no `void`: the call searches for the key again, and
-    /// signs at the next seq.
+    /// Those of `pay`, and `idempotency_mismatch` if the key was used with another payee, amount or
+    /// memo. After a refusal, pay with a new key. This function never returns `void`: it searches
+    /// for the key again, and signs at the next seq.
     pub async fn pay_once(
         &self,
         idempotency_key: &str,
@@ -193,8 +197,9 @@ impl Wallet {
         self.send(Some(idempotency_key), payee, amount, memo.as_ref(), wait.into()).await
     }
 
-    /// Buys gas for `amount`: for an object, or for a key in the shard of [`Connection::registry`].
-    /// It is a payment to that registry, and fails as [`pay`](Self::pay) does.
+    /// Spends `amount` on gas for `holder`. An object gets the gas in its own shard, and a key in
+    /// the shard of [`Connection::registry`]. The purchase is a payment to that shard's registry,
+    /// and fails as [`pay`](Self::pay) does.
     pub async fn buy_gas(&self, holder: Address, amount: u64) -> Result<Payment> {
         self.buy(holder, amount, " gas").await
     }
@@ -222,20 +227,21 @@ impl Wallet {
         Ok(journal.open_entries()?.iter().map(|entry| OpenPayment::new(&network, entry)).collect())
     }
 
-    /// Sends the open payments again, and returns each with its outcome as [`pay`](Self::pay)
-    /// would. Call it after a restart. It leaves out one without an idempotency key that another
-    /// call is sending, because that call will receive it.
+    /// Resends the open payments, and returns each with the outcome that [`pay`](Self::pay) would
+    /// return. Call this after a restart. A payment without an idempotency key is skipped if
+    /// another call is sending it, because that call will receive its outcome.
     pub async fn finish_payments(&self) -> Result<Vec<(OpenPayment, Result<Payment>)>> {
         let patience = self.patience();
         let (network, journal) = self.open().await?;
         let endpoint = &Relay::new(&self.connection, patience.deadline);
         let sender = Sender { endpoint, network: &network, journal, on_resend: &|_, _| {} };
-        let finished = sender.finish(patience).await.map_err(|error| unsigned(error, endpoint))?;
+        let finished =
+            sender.finish(patience).await.map_err(|error| error_before_signing(error, endpoint))?;
         let mut ended = Vec::new();
         let hand_over = |(entry, sent): (Entry, _)| {
             (
                 OpenPayment::new(&network, &entry),
-                received(sent, entry.key.as_deref(), endpoint, &mut ended),
+                into_caller_result(sent, entry.key.as_deref(), endpoint, &mut ended),
             )
         };
         let finished = finished.into_iter().map(hand_over).collect();
@@ -260,9 +266,9 @@ impl Wallet {
                 (Relay::new(&self.connection, deadline), Patience { wait: wanted, deadline });
             let reply =
                 await_reply(&relay, &network, (shown.id(), payment.payee), patience).await?;
-            return reply
-                .refusal
-                .map_or(Ok(()), |why| Err(about(why.into(), Seq(payment.seq), &payment.id, None)));
+            return reply.refusal.map_or(Ok(()), |why| {
+                Err(with_payment_details(why.into(), Seq(payment.seq), &payment.id, None))
+            });
         }
         let attempt = || async {
             let reply = Relay::new(&self.connection, deadline)
@@ -286,12 +292,12 @@ impl Wallet {
         self.connection.since(start).fetch(method, &params, read).await
     }
 
-    /// [`Connection::history`] of its account.
+    /// Returns [`Connection::history`] for the wallet's account.
     pub async fn history(&self) -> Result<Watch<HistoryEntry>> {
         Ok(self.connection.history(self.address().await?))
     }
 
-    /// [`Connection::incoming`] for its account.
+    /// Returns [`Connection::incoming`] for the wallet's account.
     pub async fn incoming(&self, after: Option<&str>) -> Result<Watch<Payment>> {
         Ok(self.connection.incoming(self.address().await?, after))
     }
@@ -304,8 +310,8 @@ impl Wallet {
         memo: &[u8],
         wait: Option<Stage>,
     ) -> Result<Payment> {
-        // The sender itself waits for an object's reply, so that the payment stays open until the
-        // caller has that.
+        // Let the sender wait for an object's reply, so that the payment stays open until the
+        // caller has received the reply.
         let (patience, wait) = match wait {
             _ if payee.raw().is_object() && wait != Some(Stage::Final) => {
                 (Patience { wait: Progress::Credited, ..self.patience() }, Stage::Final)
@@ -325,7 +331,7 @@ impl Wallet {
             None => Ok(()),
         };
         let mut ended = Vec::new();
-        let payment = received(sent, key, endpoint, &mut ended);
+        let payment = into_caller_result(sent, key, endpoint, &mut ended);
         drop(sender.journal.close(&ended));
         let payment = payment?;
         if let Err(error) = reached {
@@ -334,7 +340,7 @@ impl Wallet {
             );
             let paid =
                 Error { stage: Some(Progress::Final.word().into()), ..Error::new("paid", text) };
-            return Err(about(paid, Seq(payment.seq), &payment.id, key));
+            return Err(with_payment_details(paid, Seq(payment.seq), &payment.id, key));
         }
         Ok(payment)
     }
@@ -343,7 +349,7 @@ impl Wallet {
         Patience { wait: Progress::Final, deadline: self.connection.deadline(PATIENCE) }
     }
 
-    /// The verified network, and the journal for one call.
+    /// Returns the verified network, and a handle to the account's journal for use by one call.
     async fn open(&self) -> Result<(Network, Journal)> {
         let network = self.connection.while_open(self.connection.network()).await?;
         let (genesis, payer) = (network.genesis(), Checked::new(&*self.signer).public()?.address());
@@ -391,9 +397,9 @@ impl OpenPayment {
 impl From<JournalError> for Error {
     fn from(error: JournalError) -> Error {
         match error {
-            JournalError::Busy => Error::passing("timeout", error.to_string()),
+            JournalError::Busy => Error::transient("timeout", error.to_string()),
             JournalError::File { .. } | JournalError::OtherPayment { .. } => {
-                Error::passing("store", error.to_string())
+                Error::transient("store", error.to_string())
             }
             JournalError::Damaged { .. }
             | JournalError::Version { .. }
@@ -402,11 +408,13 @@ impl From<JournalError> for Error {
     }
 }
 
-/// The caller's result. If it is an outcome, its seq is added to `ended`, which the caller closes
-/// in the journal. Nothing may be awaited after that: a caller who drops the future there would
-/// lose the outcome, and pay again. The outcome is true even if closing fails. The payment then
-/// stays open, and the call that gets it next sees that it is replayed.
-fn received(
+/// Converts the sender's result into the caller's. If it is a proven outcome, the payment's seq is
+/// added to `ended`, and the caller must then close those seqs in the journal.
+///
+/// Nothing may be awaited after closing, because a user who dropped the future at that point would
+/// lose the outcome and pay again. The outcome is valid even if closing fails. The payment then
+/// stays open, and the next call that resumes it reports it as replayed.
+fn into_caller_result(
     sent: Result<Sent, SendError>,
     key: Option<&str>,
     relay: &Relay,
@@ -418,7 +426,7 @@ fn received(
             (entry.seq(), Ok(Payment { idempotency_key: entry.key, replayed: resumed, ..paid }))
         }
         Err(SendError::Returned { seq, id, refusal, receipt }) => {
-            let mut refused = about(refusal.into(), seq, &id.0.to_hex(), key);
+            let mut refused = with_payment_details(refusal.into(), seq, &id.0.to_hex(), key);
             refused.details.insert("reply_receipt".into(), hex::encode(receipt));
             (seq, Err(refused))
         }
@@ -430,7 +438,7 @@ fn received(
             };
             (
                 seq,
-                Err(about(
+                Err(with_payment_details(
                     Error::new("void", format!("{error}. {advice}")),
                     seq,
                     &id.0.to_hex(),
@@ -439,21 +447,29 @@ fn received(
             )
         }
         Err(error) => {
-            let Some((seq, id)) = error.payment() else { return Err(unsigned(error, relay)) };
+            let Some((seq, id)) = error.payment() else {
+                return Err(error_before_signing(error, relay));
+            };
             let text = format!(
                 "the payment may have been made, or be made later; repeat the call to find out: \
                  {error}"
             );
-            return Err(about(Error::passing("outcome_unknown", text), seq, &id.0.to_hex(), key));
+            return Err(with_payment_details(
+                Error::transient("outcome_unknown", text),
+                seq,
+                &id.0.to_hex(),
+                key,
+            ));
         }
     };
     ended.push(seq);
     outcome
 }
 
-/// An error after which nothing was signed. The endpoint does not choose its kind, which could then
-/// be `void` or `paid`.
-fn unsigned(error: SendError, relay: &Relay) -> Error {
+/// Converts an error that occurred before anything was signed into the error for the user. The
+/// endpoint's own error kinds are not passed on. A dishonest endpoint could otherwise return `void`
+/// or `paid`, and so mislead the user about a payment's outcome.
+fn error_before_signing(error: SendError, relay: &Relay) -> Error {
     let text = error.to_string();
     match error {
         SendError::Refused { kind: "unknown_account", .. } => {
@@ -461,9 +477,12 @@ fn unsigned(error: SendError, relay: &Relay) -> Error {
         }
         SendError::Refused { kind, .. } => Error::new(kind, text),
         SendError::Signer(error) => error,
-        SendError::Mismatch { seq, id } => {
-            about(Error::new("idempotency_mismatch", text), seq, &id.0.to_hex(), None)
-        }
+        SendError::Mismatch { seq, id } => with_payment_details(
+            Error::new("idempotency_mismatch", text),
+            seq,
+            &id.0.to_hex(),
+            None,
+        ),
         SendError::Plan(error) => Error::new(error.kind(), text),
         SendError::Journal(error) => error.into(),
         _ if relay.is_closed() => {
@@ -471,19 +490,19 @@ fn unsigned(error: SendError, relay: &Relay) -> Error {
         }
         SendError::Unsearched { seq, .. } => Error {
             details: [("unsearched_seq".into(), seq.to_string())].into(),
-            ..Error::passing("outcome_unknown", text)
+            ..Error::transient("outcome_unknown", text)
         },
         SendError::Call(error) if error.is(&["unreachable", "wrong_network"]) => error,
         SendError::InTheWay { id, .. } => Error {
             details: [("earlier_id".into(), id.0.to_hex())].into(),
-            ..Error::passing("timeout", text)
+            ..Error::transient("timeout", text)
         },
-        _ => Error::passing("timeout", text),
+        _ => Error::transient("timeout", text),
     }
 }
 
-/// Names a payment in an error's details.
-fn about(mut error: Error, seq: Seq, id: &str, key: Option<&str>) -> Error {
+/// Adds a payment's id, seq and idempotency key to an error's details.
+fn with_payment_details(mut error: Error, seq: Seq, id: &str, key: Option<&str>) -> Error {
     error.details.extend([("id".into(), id.into()), ("seq".into(), seq.to_string())]);
     error.details.extend(key.map(|key| ("idempotency_key".into(), key.into())));
     error

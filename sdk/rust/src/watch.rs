@@ -1,4 +1,7 @@
-//! Streams, and subscriptions that outlast failing endpoints.
+//! Streams, and subscriptions that resume at another endpoint after a failure.
+//!
+//! Each event has an *ordinal*, which is its position in the shard's log. After resubscribing, a
+//! stream refuses events that are older than those it has already seen.
 
 use crate::connection::{Link, PATIENCE, Retry};
 use crate::error::field;
@@ -26,10 +29,10 @@ impl<T> Watch<T> {
         self.0.next().await
     }
 
-    /// Like [`next`](Self::next), but gives the retryable error `timeout` if nothing comes in time.
-    /// The watch goes on.
+    /// Like [`next`](Self::next), but returns the retryable error `timeout` if nothing arrives in
+    /// time. The watch remains usable.
     pub async fn next_within(&mut self, timeout: Duration) -> Option<Result<T>> {
-        let late = |_| Some(Err(Error::passing("timeout", "nothing new has come in time")));
+        let late = |_| Some(Err(Error::transient("timeout", "nothing new has come in time")));
         time::timeout(timeout, self.next()).await.unwrap_or_else(late)
     }
 }
@@ -43,8 +46,9 @@ impl<T> Stream for Watch<T> {
 }
 
 impl Connection {
-    /// Makes one attempt at `smt_subscribe`, and returns the events, with patches applied. The
-    /// first error is the last item.
+    /// Makes one attempt at `smt_subscribe`, and streams the events. If the endpoint sends only the
+    /// difference from a getter's previous answer, the event still has the whole new answer. The
+    /// stream ends after the first error.
     pub async fn subscribe(&self, params: &Value) -> Result<Watch<Value>> {
         let subscription = self
             .while_open(
@@ -54,8 +58,8 @@ impl Connection {
         Ok(Watch::new(stream::unfold(Some((self.clone(), subscription)), |open| async {
             let (connection, mut subscription) = open?;
             let event = connection.while_open(subscription.next()).await;
-            let goes_on = event.is_ok();
-            Some((event, goes_on.then_some((connection, subscription))))
+            let continues = event.is_ok();
+            Some((event, continues.then_some((connection, subscription))))
         })))
     }
 
@@ -71,34 +75,41 @@ impl Connection {
 pub(crate) trait Topic: Send + 'static {
     type Item: Send;
 
-    /// The parameters of each `smt_subscribe` for a new start, and the lowest ordinal that may then
-    /// come.
+    /// Returns the parameters of each `smt_subscribe` call for a new subscription, and the lowest
+    /// ordinal that its events may have.
     fn start(&self) -> (Vec<Value>, u64);
 
-    /// Whether an event has asked for a login.
+    /// Returns whether the next subscription must log in, because an earlier event carried the
+    /// error `login_required`.
     fn needs_login(&self) -> bool {
         false
     }
 
-    /// Reads an event. After an error the subscription starts again.
+    /// Converts an event into an item. After a retryable error, the topic is subscribed to again.
     fn read(&mut self, ordinal: u64, event: &Value) -> Result<Self::Item>;
 
-    /// Called after an event with too low an ordinal, because the higher one may have been false.
-    fn doubt(&mut self) -> impl Future<Output = ()> + Send {
+    /// Asks the network for its real current ordinal, which replaces the highest ordinal seen so
+    /// far.
+    ///
+    /// This is called after an event was refused for having too low an ordinal. A dishonest
+    /// endpoint may have made up the higher ordinal, and all events from honest endpoints would
+    /// then be refused. The default implementation does nothing.
+    fn recheck_ordinal(&mut self) -> impl Future<Output = ()> + Send {
         async {}
     }
 }
 
-/// The items of a topic, across lost connections. A retryable error comes for each half minute in
-/// which no endpoint serves the topic. Any other error is the last item.
+/// Streams the items of a topic, resubscribing after lost connections. The stream yields a
+/// retryable error for each half minute in which no endpoint serves the topic. Any other error ends
+/// it.
 pub(crate) fn follow<T: Topic>(connection: Connection, topic: T) -> Watch<T::Item> {
     Watch::new(stream::unfold(Some(Follower { topic, open: None }), move |follower| {
         let connection = connection.clone();
         async move {
             let mut follower = follower?;
             let item = connection.while_open(follower.next(&connection)).await;
-            let goes_on = item.as_ref().err().is_none_or(|error| error.retryable);
-            Some((item, goes_on.then_some(follower)))
+            let continues = item.as_ref().err().is_none_or(|error| error.retryable);
+            Some((item, continues.then_some(follower)))
         }
     }))
 }
@@ -113,7 +124,7 @@ struct Open {
     since: Instant,
     turn: u64,
     oldest: u64,
-    /// An event was older than `oldest`.
+    /// Whether an event had an ordinal below `oldest`.
     is_stale: bool,
 }
 
@@ -137,7 +148,8 @@ impl<T: Topic> Follower<T> {
                 Err(error) if error.retryable => error,
                 Err(error) => return Err(error),
             };
-            // A subscription that has lasted was working, even if it had nothing to tell.
+            // Reset the backoff after a long-lived subscription, which was working even if it
+            // delivered no events.
             if open.since.elapsed() > PATIENCE / 2 {
                 (retry, failing_since) = (Retry::default(), None);
             }
@@ -145,7 +157,7 @@ impl<T: Topic> Follower<T> {
             drop(open);
             retry.after(connection, turn, &error).await;
             if is_stale {
-                self.topic.doubt().await;
+                self.topic.recheck_ordinal().await;
             }
             if failing_since.get_or_insert_with(Instant::now).elapsed() > PATIENCE {
                 return Err(error);
@@ -173,7 +185,7 @@ impl Open {
         let ordinal = field(&event, "ordinal")?;
         if ordinal < self.oldest {
             self.is_stale = true;
-            return Err(Error::passing("behind", "this replica is behind an earlier answer"));
+            return Err(Error::transient("behind", "this replica is behind an earlier answer"));
         }
         self.oldest = ordinal;
         Ok((ordinal, event))

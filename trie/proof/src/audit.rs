@@ -1,10 +1,16 @@
-//! The nodes on the path from a root to a key with their children, so that anyone can check the
-//! sums.
+//! Proofs that the sums along the path from a trie's root to a key add up.
 //!
-//! Whoever makes a root could let a node state less than its children have together, so that
-//! accounts show more money than there is. If the sums on each path add up, the sums of any set of
-//! keys are at most the root's. Encoded it is the 128-byte preimages of the root's node and then,
-//! for each inner node on the way, of its non-empty children in order.
+//! Every node of the trie states the sum of the balances below it. A dishonest builder of a trie
+//! could give a node a smaller sum than its children have together. The accounts would then hold
+//! more money than the root admits. These proofs expose that: if the sums add up on the path to
+//! each key of a set, those keys together hold at most the root's sum.
+//!
+//! A proof is a sequence of nodes, each given as its 128-byte hash preimage, or *block*. The root's
+//! block comes first. Then, for each inner node on the path, the blocks of its non-empty children
+//! follow in order.
+//!
+//! A *slot* is a position in the trie. A node's *skip* is the run of trits that all keys below it
+//! share before it branches.
 
 use alloc::vec::Vec;
 
@@ -15,7 +21,8 @@ use crate::node::{Skip, TAG_INNER, TAG_LEAF, block_fields};
 use crate::nodes::{InnerNode, Nodes, Slot};
 use crate::{EMPTY_HASH, Hash, Key, Root};
 
-/// The way to `key` or to where it would be, for [`verify_sums`].
+/// Builds the proof for [`verify_sums`] along the path to `key`, or to where `key` would be if it
+/// is absent.
 pub fn prove_sums<N: Nodes>(nodes: &N, key: &Key) -> Vec<u8> {
     let path = KeyPath::new(key);
     let mut at = nodes.root_slot();
@@ -37,14 +44,14 @@ pub fn prove_sums<N: Nodes>(nodes: &N, key: &Key) -> Vec<u8> {
     bytes
 }
 
-/// Why a way does not show that sums add up.
+/// Why a proof of sums is refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SumsError {
-    /// Other nodes than the root's hash leads to, or fewer, or more.
+    /// The proof's nodes do not match the hashes below the root, or there are too few or too many.
     #[error("the opened nodes are not those on the way to the key")]
     Nodes,
-    /// The children have another sum than their parent states.
+    /// A node's sum differs from the total of its children's sums.
     #[error("a node states {stated}, its children have {children}")]
     Sum {
         /// The node's sum.
@@ -54,8 +61,8 @@ pub enum SumsError {
     },
 }
 
-/// Checks that sums add up on the whole way from `root` to `key`, or to where it would be. Cost: a
-/// hash for each node and child.
+/// Verifies that the sums add up on the whole path from `root` to `key`, or to where `key` would be
+/// if it is absent. This costs one hash for each node on the path and for each of its children.
 ///
 /// # Errors
 ///
@@ -63,7 +70,8 @@ pub enum SumsError {
 pub fn verify_sums(bytes: &[u8], root: &Root, key: &Key) -> Result<(), SumsError> {
     let (blocks, rest) = bytes.as_chunks::<NODE_BYTES>();
     let mut blocks = blocks.iter();
-    // The next block, which has to be the node with this hash; none for an empty slot.
+    // `open` reads the next block and checks that it has the expected hash. An empty slot has no
+    // block.
     let mut open = |hash: &Hash| match hash {
         &EMPTY_HASH => Ok(None),
         _ => blocks
@@ -83,7 +91,8 @@ pub fn verify_sums(bytes: &[u8], root: &Root, key: &Key) -> Result<(), SumsError
             break;
         }
         let turn = turn_at(node, &path).filter(|_| tag == TAG_INNER).ok_or(SumsError::Nodes)?;
-        // Where its skip leaves the key, the way ends.
+        // The key's path differs from this node's skip, so the key is absent and the path ends
+        // here.
         let Some(turn) = turn else { break };
         let mut children = [None; 3];
         for (child, hash) in children.iter_mut().zip(&hashes) {
@@ -98,8 +107,8 @@ pub fn verify_sums(bytes: &[u8], root: &Root, key: &Key) -> Result<(), SumsError
     if blocks.next().is_none() && rest.is_empty() { Ok(()) } else { Err(SumsError::Nodes) }
 }
 
-/// The child of an inner node that a path leads to; the inner option is none where the node's skip
-/// leaves the path. None for a node that no trie has.
+/// Returns which child of the inner node `node` the `path` leads to. Returns `Some(None)` if the
+/// path differs from the node's skip, and `None` if the node is malformed.
 fn turn_at(node: &Block, path: &KeyPath) -> Option<Option<u8>> {
     let [depth, len, ..] = *node.get(97..)? else { return None };
     check_skip(len, depth).ok()?;

@@ -1,34 +1,37 @@
-//! Snapshots of a trie in chunks, each of which can be checked on its own against the root.
+//! Snapshots of a trie in chunks, each of which can be verified on its own against the root.
 //!
-//! A [`Chunk`] is the whole content of one slot: its levels lead from the root to the slot as those
-//! of a single proof do, its entries are all that stands below. [`chunk_at`] makes one;
-//! [`Chunk::verify`] rebuilds the slot's hash from the entries and climbs the levels. Chunks are
-//! requested by their part of the key space, see [`Span`].
+//! A *slot* is a position in the trie: the root, or a child of an inner node. A [`Chunk`] has all
+//! entries below one slot. It also has the inner nodes that lead from the root to that slot, called
+//! *levels*, as a proof of a single key does.
+//!
+//! [`chunk_at`] builds a chunk. [`Chunk::verify`] recomputes the slot's hash from the entries and
+//! then hashes up through the levels. A chunk is requested by the range of the key space that it
+//! covers, which is its [`Span`].
 //!
 //! # Cutting
 //!
-//! With `m` the largest number of entries of a chunk: a slot with 1 to `m` keys is one chunk; a
-//! slot with more is cut into the chunks of its node's children; an empty slot has none. Starting
-//! at the root's slot this gives chunks in key order.
+//! Let `m` be the greatest number of entries in a chunk. A slot with 1 to `m` keys is one chunk, a
+//! slot with more is cut into the chunks of its node's children, and an empty slot has no chunk.
+//! Applying this from the root's slot yields the chunks in key order.
 //!
 //! # Encoding
 //!
-//! Integers are little-endian. A chunk, at most [`CHUNK_BYTES_MAX`] bytes:
+//! Integers are little-endian. A chunk has at most [`CHUNK_BYTES_MAX`] bytes:
 //!
 //! `root depth (u8) · level count (u8) · levels · entry count (u32) · entries`
 //!
-//! Levels are those of a single proof (crate header), root side first, for any key of the chunk;
-//! what stands below the last is the leaf or inner node of the chunk's slot. An entry is
-//! `key (32) · sum (u64) · length (u16) · value`. There are 1 to [`CHUNK_ENTRIES_MAX`] entries;
-//! their keys ascend strictly and share the trits before the slot's depth, and their sums fit u64
-//! together.
+//! The levels are those of a single proof (see the crate header) for any key of the chunk, starting
+//! at the root. Below the last level is the leaf or inner node in the chunk's slot. An entry is
+//! `key (32) · sum (u64) · length (u16) · value`. There are 1 to [`CHUNK_ENTRIES_MAX`] entries.
+//! Their keys ascend strictly and share all trits before the slot's depth, and the total of their
+//! sums fits a u64.
 //!
-//! # What is shown
+//! # What a chunk proves
 //!
-//! A chunk that passes the check is the *complete* content of its slot: the slot's hash, which the
-//! root commits to, is rebuilt by the rules of the format from nothing but the entries. Sums are
-//! shown with it: all additions are redone. No slot is missing once the spans of the chunks cover
-//! the key space.
+//! A verified chunk is the *complete* content of its slot. The root commits to the slot's hash, and
+//! the verifier recomputes that hash from the entries alone, so a missing entry would change it.
+//! That also verifies the sums, since all additions are redone. Once the spans of the chunks cover
+//! the key space, no slot is missing.
 
 mod span;
 mod subtree;
@@ -43,9 +46,10 @@ use crate::node::VALUE_BYTES_MAX;
 use crate::proof::{Level, ProofError};
 use crate::{Key, KeyPath, PATH_TRITS, ROOT_DEPTH_MAX, Root};
 
-/// Most entries of a chunk.
+/// The greatest number of entries in a chunk.
 pub const CHUNK_ENTRIES_MAX: usize = 1 << 14;
-/// Longest encoding of a chunk, in bytes: 162 levels and the most entries with the longest values.
+/// The greatest size of an encoded chunk, in bytes. It allows for 162 levels and a full chunk of
+/// entries with the longest values.
 pub const CHUNK_BYTES_MAX: usize =
     6 + PATH_TRITS as usize * (10 + 64) + CHUNK_ENTRIES_MAX * (42 + VALUE_BYTES_MAX);
 
@@ -54,20 +58,20 @@ pub const CHUNK_BYTES_MAX: usize =
 pub struct ChunkEntry {
     /// The key.
     pub key: Key,
-    /// Its sum.
+    /// The amount that this key adds to the trie's sum.
     pub sum: u64,
-    /// Its value, at most [`VALUE_BYTES_MAX`] bytes.
+    /// The key's value, which has at most [`VALUE_BYTES_MAX`] bytes.
     pub value: Vec<u8>,
 }
 
-/// All entries of one slot of a trie, with the way there.
+/// All entries below one slot of a trie, with the levels that lead to the slot from the root.
 ///
-/// It answers nothing by itself: only the [`VerifiedChunk`] that [`Chunk::verify`] returns does.
+/// The content is untrusted until [`Chunk::verify`] has turned it into a [`VerifiedChunk`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Chunk {
     root_depth: u8,
     levels: Vec<Level>,
-    /// At least one, as [`subtree::check`] wants them.
+    /// The entries. There is at least one, and they have passed [`subtree::check`].
     entries: Vec<ChunkEntry>,
 }
 
@@ -75,7 +79,7 @@ pub struct Chunk {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ChunkDecodeError {
-    /// Too long, too short, or levels against a rule of shape.
+    /// The input is too long or too short, or its levels cannot occur in a trie.
     #[error(transparent)]
     Proof(#[from] DecodeError),
     /// No entries, or too many.
@@ -92,7 +96,7 @@ impl From<ShapeError> for ChunkDecodeError {
     }
 }
 
-/// Why a well-formed chunk is not one of the trie.
+/// Why a well-formed chunk does not belong to the trie.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ChunkError {
@@ -104,7 +108,7 @@ pub enum ChunkError {
     Entries(#[from] SubtreeError),
 }
 
-/// The complete content of one slot, as a check has shown it.
+/// The complete content of one slot, verified against a root.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct VerifiedChunk {
@@ -114,13 +118,14 @@ pub struct VerifiedChunk {
 }
 
 impl VerifiedChunk {
-    /// Depth of the chunk's slot: all keys of the trie that share this many trits with the chunk's
-    /// are in it.
+    /// Returns the depth of the chunk's slot. The chunk contains every key of the trie that shares
+    /// this many trits with the chunk's keys.
     pub fn slot(&self) -> u8 {
         self.slot
     }
 
-    /// The part of the key space that the chunk is all of: its slot, and what is empty around it.
+    /// Returns the part of the key space in which the trie has no keys but this chunk's: the slot,
+    /// and the empty space around it.
     pub fn span(&self) -> &Span {
         &self.span
     }
@@ -130,7 +135,7 @@ impl VerifiedChunk {
         &self.entries
     }
 
-    /// The entries themselves.
+    /// Consumes the chunk and returns its entries.
     pub fn into_entries(self) -> Vec<ChunkEntry> {
         self.entries
     }
@@ -160,7 +165,7 @@ impl Chunk {
         bytes
     }
 
-    /// Reads a chunk; accepts exactly what [`Chunk::encode`] can give.
+    /// Decodes a chunk. Accepts exactly the outputs of [`Chunk::encode`].
     ///
     /// # Errors
     ///
@@ -190,14 +195,14 @@ impl Chunk {
         Ok(chunk)
     }
 
-    /// Checks that the chunk is the complete content of its slot in the trie with this root.
+    /// Verifies that the chunk is the complete content of its slot in the trie with this root.
     ///
-    /// Cost: about two hashes of 128 bytes an entry, a level at a time through the many-lane
-    /// kernel.
+    /// This costs about two hashes of 128 bytes per entry. The nodes of each level are hashed
+    /// together with SIMD.
     ///
     /// # Errors
     ///
-    /// [`ChunkError`], whenever anything was altered or belongs to another trie.
+    /// [`ChunkError`] if anything was altered or belongs to another trie.
     pub fn verify(self, root: &Root) -> Result<VerifiedChunk, ChunkError> {
         let slot = self.slot();
         let subtree = subtree_root(slot, &self.entries)?;
@@ -212,8 +217,8 @@ impl Chunk {
         Ok(VerifiedChunk { slot, span, entries: self.entries })
     }
 
-    /// Depth of the slot; where levels lead past the path's end, some depth that the check of their
-    /// shape refuses.
+    /// Returns the depth of the chunk's slot. Malformed levels can make this deeper than a key path
+    /// is long, which `decode` then refuses.
     fn slot(&self) -> u8 {
         Level::slot_below(&self.levels, self.root_depth)
     }

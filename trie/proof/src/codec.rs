@@ -1,7 +1,15 @@
-//! The one encoding of a proof, and the checks that make it the only one.
+//! The canonical encoding of a trie proof, and the checks which ensure that each proof has only one
+//! encoding. The crate header has the layout.
 //!
-//! Layout: crate header. Every length is bounded before it is read, so decoding allocates at most
-//! what the longest proof needs.
+//! - A *slot* is a position in the trie.
+//! - A proof's *levels* are the inner nodes on the key's path, and its *end* is the content of the
+//!   slot that they lead to.
+//! - A node's *skip* is the run of trits that all keys below it share before it branches.
+//! - A *midstate* is BLAKE3's state after hashing a node's first two children. It replaces their
+//!   hashes if the path leads to the third child.
+//!
+//! Every length is checked against its bound before it is used, so decoding allocates at most what
+//! the longest proof needs.
 
 use alloc::vec::Vec;
 
@@ -9,11 +17,12 @@ use crate::node::{Content, SKIP_BYTES, SKIP_TRITS_MAX, Skip, VALUE_BYTES_MAX, VA
 use crate::proof::{End, Level, OffPath, Proof};
 use crate::{EMPTY_HASH, Hash, PATH_TRITS, ROOT_DEPTH_MAX};
 
-/// Longest encoding of a proof, in bytes: 162 levels with both siblings and the longest value.
+/// The greatest size of an encoded proof, in bytes: 162 levels with both siblings, and the longest
+/// value.
 pub const PROOF_BYTES_MAX: usize =
     2 + PATH_TRITS as usize * (2 + 8 + 64) + 1 + 8 + 2 + VALUE_BYTES_MAX;
 
-/// Flags of a level in midstate form.
+/// The flags byte of a level that carries a BLAKE3 midstate instead of siblings.
 const MIDSTATE_FLAGS: u8 = 0x80;
 
 /// Why bytes are not a proof.
@@ -34,25 +43,25 @@ pub enum DecodeError {
     /// Bytes are left after the proof.
     #[error("{left} bytes follow the proof")]
     Trailing {
-        /// How many.
+        /// The number of bytes left.
         left: usize,
     },
-    /// The bytes break a rule of shape.
+    /// The bytes describe a structure that no trie can have.
     #[error("malformed proof")]
     Malformed(#[from] ShapeError),
 }
 
-/// Which rule of shape a proof breaks. No trie has such a proof, whatever the key.
+/// Why a proof's structure is impossible. No trie has such a proof, for any key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ShapeError {
-    /// A root deeper than paths go, or any depth at all for the empty trie.
+    /// The root depth is too large, or is not 0 in a proof for the empty trie.
     #[error("root depth {0}")]
     RootDepth(u8),
     /// More levels than a path has trits.
     #[error("{0} levels")]
     LevelCount(u8),
-    /// A skip longer than a node holds, or leading past the path's end.
+    /// A skip is longer than a node can hold, or leads past the end of a key path.
     #[error("skip of {skip} trits at depth {depth}")]
     SkipLength {
         /// Skipped trits.
@@ -66,10 +75,10 @@ pub enum ShapeError {
     /// Unknown bits in the flags.
     #[error("flags {0:#04x}")]
     Flags(u8),
-    /// A child said to be present has the empty slot's hash.
+    /// A child that is flagged as present has the hash of an empty slot.
     #[error("a child that is present has the empty hash")]
     EmptyChild,
-    /// A node without children, or with one but not as part of a chain.
+    /// A node has no children, or has only one although its skip is not of the greatest length.
     #[error("the node at depth {0} has too few children")]
     FewChildren(u8),
     /// A child's sum is above its parent's, or differs from it in a one-child node.
@@ -80,7 +89,7 @@ pub enum ShapeError {
         /// The child's sum.
         child: u64,
     },
-    /// Unknown tag of an end.
+    /// The proof's end has an unknown tag.
     #[error("end tag {0}")]
     EndTag(u8),
     /// A value longer than allowed.
@@ -101,7 +110,7 @@ impl Proof {
         bytes
     }
 
-    /// Reads a proof; accepts exactly what [`Proof::encode`] can give.
+    /// Decodes a proof. Accepts exactly the outputs of [`Proof::encode`].
     ///
     /// # Errors
     ///
@@ -120,7 +129,7 @@ impl Proof {
         Ok(proof)
     }
 
-    /// The rules of shape that do not depend on key or root.
+    /// Checks the structural rules that depend on neither the key nor the root.
     fn check_shape(&self) -> Result<(), ShapeError> {
         let is_root = self.levels.is_empty();
         let root_depth_max = match self.end {
@@ -135,8 +144,8 @@ impl Proof {
     }
 }
 
-/// The rules of shape for levels from the root's slot down to what stands `below` them; answers
-/// that slot's depth.
+/// Checks the structure of `levels`, from the root's slot downwards. `below` describes the slot
+/// under the last level. Returns the depth of that slot.
 pub(crate) fn check_levels(
     root_depth: u8,
     levels: &[Level],
@@ -152,7 +161,7 @@ pub(crate) fn check_levels(
     Ok(slot)
 }
 
-/// What stands below a level, with its sum.
+/// The kind and the sum of a level's child on the path.
 #[derive(Clone, Copy)]
 pub(crate) enum Below {
     Empty,
@@ -161,30 +170,35 @@ pub(crate) enum Below {
 }
 
 impl Level {
+    /// Checks that this level's node, at depth `slot`, has enough children, and that its sum is
+    /// consistent with that of its child `below`.
     fn check_children(&self, slot: u8, below: Below) -> Result<(), ShapeError> {
         let siblings = match &self.off_path {
             OffPath::Siblings(hashes) => present(hashes),
-            // How many there are is not known; no rule refuses two.
+            // A midstate hides how many siblings are present. Assume two, so that the checks below
+            // give the proof the benefit of the doubt.
             OffPath::Midstate(_) => 2,
         };
-        // Two children at least, or else one, an inner node, below a full skip.
-        let chain = match below {
+        // A node needs at least two children. The only exception is a skip that is too long for one
+        // node. It is split over two inner nodes, of which the upper has the longest possible skip
+        // and a single child.
+        let has_one_child = match below {
             Below::Empty => siblings == 1,
             Below::Leaf(_) | Below::Inner(_) => siblings == 0,
         };
-        let few = match below {
+        let has_too_few_children = match below {
             Below::Empty => siblings == 0,
-            Below::Leaf(_) => chain,
+            Below::Leaf(_) => has_one_child,
             Below::Inner(_) => false,
         };
-        if few || (chain && self.skip_len != SKIP_TRITS_MAX) {
+        if has_too_few_children || (has_one_child && self.skip_len != SKIP_TRITS_MAX) {
             return Err(ShapeError::FewChildren(slot));
         }
         let child = match below {
             Below::Empty => return Ok(()),
             Below::Leaf(sum) | Below::Inner(sum) => sum,
         };
-        if child > self.sum || (chain && child != self.sum) {
+        if child > self.sum || (has_one_child && child != self.sum) {
             let parent = self.sum;
             return Err(ShapeError::Sum { parent, child });
         }
@@ -214,7 +228,8 @@ impl End {
     }
 }
 
-/// A node's skip fits its metadata and leaves a trit of the path to branch by.
+/// Checks that a skip of `skip` trits at `depth` fits into a node, and leaves a trit of the path to
+/// branch on.
 pub(crate) fn check_skip(skip: u8, depth: u8) -> Result<(), ShapeError> {
     if skip > SKIP_TRITS_MAX || depth.saturating_add(skip) >= PATH_TRITS {
         return Err(ShapeError::SkipLength { skip, depth });
@@ -305,13 +320,13 @@ impl End {
     }
 }
 
-/// Foreign bytes, read from the front.
+/// A cursor over untrusted bytes.
 pub(crate) struct Reader<'a> {
     rest: &'a [u8],
 }
 
 impl<'a> Reader<'a> {
-    /// Refuses input longer than `max` bytes.
+    /// Creates a reader, refusing input that is longer than `max` bytes.
     pub(crate) fn new(bytes: &'a [u8], max: usize) -> Result<Self, DecodeError> {
         let got = bytes.len();
         if got > max { Err(DecodeError::TooLong { got, max }) } else { Ok(Self { rest: bytes }) }
@@ -341,13 +356,13 @@ impl<'a> Reader<'a> {
         self.array().map(u64::from_le_bytes)
     }
 
-    /// A hash that is not the empty slot's.
+    /// Reads the hash of a child that is present, refusing the hash of an empty slot.
     pub(crate) fn child(&mut self) -> Result<Hash, DecodeError> {
         let hash = self.array()?;
         if hash == EMPTY_HASH { Err(ShapeError::EmptyChild.into()) } else { Ok(hash) }
     }
 
-    /// Refuses bytes that are left.
+    /// Checks that all bytes have been read.
     pub(crate) fn finish(self) -> Result<(), DecodeError> {
         let left = self.rest.len();
         if left > 0 { Err(DecodeError::Trailing { left }) } else { Ok(()) }
@@ -358,13 +373,14 @@ pub(crate) fn checked_len(len: u16) -> Result<u16, ShapeError> {
     if usize::from(len) > VALUE_BYTES_MAX { Err(ShapeError::ValueLength(len)) } else { Ok(len) }
 }
 
-/// How many bytes of its content stand for a value of this length: the value's own, or a digest's.
+/// Returns how many bytes represent a leaf's value of `value_len` bytes: the value itself if it is
+/// short, and otherwise its digest.
 fn content_bytes(value_len: u16) -> usize {
     let len = usize::from(value_len);
     if len > VALUE_INLINE_MAX { size_of::<Hash>() } else { len }
 }
 
-/// The content of a leaf whose value has `value_len` bytes.
+/// Reads the value or digest of a leaf whose value has `value_len` bytes, and pads it with zeros.
 fn read_content(value_len: u16, reader: &mut Reader<'_>) -> Result<Content, DecodeError> {
     let mut content = [0; VALUE_INLINE_MAX];
     let bytes = reader.bytes(content_bytes(value_len))?;
@@ -377,7 +393,7 @@ fn skip_bytes(len: u8) -> usize {
     usize::from(len.div_ceil(5))
 }
 
-/// A skip that fits some node: its length, then its trits.
+/// Reads a skip's length and its packed trits, and checks that they are canonical.
 fn read_skip(reader: &mut Reader<'_>) -> Result<Skip, DecodeError> {
     let len = reader.u8()?;
     check_skip(len, 0)?;
@@ -393,17 +409,17 @@ pub(crate) fn present(children: &[Hash]) -> usize {
     children.iter().filter(|hash| **hash != EMPTY_HASH).count()
 }
 
-/// Bit i says that child i is not empty.
+/// Returns the flags for `children`, in which bit i is set if child i is not empty.
 pub(crate) fn flags(children: &[Hash]) -> u8 {
     children.iter().rev().fold(0, |flags, hash| flags << 1 | u8::from(*hash != EMPTY_HASH))
 }
 
-/// The children that are not empty, in order.
+/// Writes the hashes of the non-empty children, in order.
 fn write_children(children: &[Hash], bytes: &mut Vec<u8>) {
     children.iter().filter(|hash| **hash != EMPTY_HASH).for_each(|hash| bytes.extend(hash));
 }
 
-/// The children that `flags` says are not empty.
+/// Reads the hashes of the children whose bits are set in `flags`. The other children are empty.
 fn read_children<const N: usize>(
     flags: u8,
     reader: &mut Reader<'_>,

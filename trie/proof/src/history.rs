@@ -1,52 +1,57 @@
-//! History accumulator: an append-only Merkle tree over 32-byte entries, one root at any time.
+//! The history accumulator: an append-only Merkle tree over 32-byte entries.
 //!
-//! An entry is opaque here; a node appends one digest an epoch, that of the epoch's transactions.
-//! [`History`] appends and gives the root while holding at most 48 hashes; whoever keeps all nodes
-//! ([`HistoryNodes`], in memory [`HistoryLog`]) proves that an entry is in a history
-//! ([`InclusionProof`]) and that one history begins with another ([`ConsistencyProof`]).
+//! Entries are opaque here. A node appends one per epoch, the digest of that epoch's transactions.
+//! [`History`] appends entries and computes the root while holding at most 48 hashes. Proofs need
+//! all nodes of the tree ([`HistoryNodes`], or [`HistoryLog`] in memory). An [`InclusionProof`]
+//! shows that an entry is in a history, and a [`ConsistencyProof`] that one history begins with
+//! another.
 //!
 //! # Tree
 //!
-//! The shape is that of RFC 6962 and RFC 9162 (section 2.1), the hashes are our own. For entries
-//! `D = d[0], …, d[n-1]`:
+//! The tree has the shape of RFC 6962 and RFC 9162 (section 2.1), but uses our own hashes. For
+//! entries `D = d[0], …, d[n-1]`:
 //!
 //! * `n = 0`: the tree's hash `H(D)` is 32 zero bytes;
 //! * `n = 1`: `H(D)` is keyed BLAKE3 of `d[0]` (32 bytes) under [`HISTORY_LEAF_KEY`];
 //! * `n > 1`: with `k` the largest power of two *below* `n`, `H(D)` is keyed BLAKE3 of the 64 bytes
 //!   `H(d[0..k]) ‖ H(d[k..n])` under [`HISTORY_NODE_KEY`].
 //!
-//! The two keys are ASCII: `smt-trie history leaf BLAKE3 k 1` and
-//! `smt-trie history node BLAKE3 k 1`. What is committed to is the [`HistoryRoot`], the pair of
-//! size `n` and `H(D)`; encoded `n (u64) ‖ H(D)`, 40 bytes. `n` is at most [`HISTORY_SIZE_MAX`].
-//! All integers are little-endian.
+//! The two keys are the ASCII texts `smt-trie history leaf BLAKE3 k 1` and
+//! `smt-trie history node BLAKE3 k 1`. The commitment is the [`HistoryRoot`], which is the pair of
+//! the size `n` and `H(D)`, encoded in 40 bytes as `n (u64) ‖ H(D)`. `n` is at most
+//! [`HISTORY_SIZE_MAX`]. All integers are little-endian.
 //!
 //! # Proofs
 //!
-//! *Inclusion* of entry `m` in a history of `n` entries, `m < n`: `m (u64) · n (u64) · hashes`. The
-//! hashes are the RFC's `PATH(m, D)`, leaf side first:
+//! The *inclusion* proof of entry `m` in a history of `n` entries, with `m < n`, is
+//! `m (u64) · n (u64) · hashes`. The hashes are the RFC's `PATH(m, D)`, starting at the leaf:
 //!
 //! * `n = 1`: none;
-//! * else, `k` as above: `PATH(m, d[0..k])` and then `H(d[k..n])` if `m < k`, else
+//! * otherwise, with `k` as above: `PATH(m, d[0..k])` and then `H(d[k..n])` if `m < k`, else
 //!   `PATH(m - k, d[k..n])` and then `H(d[0..k])`.
 //!
-//! *Consistency* of the first `m` of `n` entries, `m <= n`: `m (u64) · n (u64) · hashes`. None if
-//! `m = 0`, since every history begins with the empty one. Else they are the RFC's
-//! `PROOF(m, D) = SUBPROOF(m, D, true)`, where `SUBPROOF(m, D, whole)` is
+//! The *consistency* proof of the first `m` of `n` entries, with `m <= n`, is
+//! `m (u64) · n (u64) · hashes`. There are no hashes if `m = 0`, since every history begins with
+//! the empty one. Otherwise they are the RFC's `PROOF(m, D) = SUBPROOF(m, D, true)`, where
+//! `SUBPROOF(m, D, whole)` is
 //!
 //! * `m = n`: nothing if `whole`, else `H(D)`;
 //! * `m <= k`: `SUBPROOF(m, d[0..k], whole)` and then `H(d[k..n])`;
 //! * `m > k`: `SUBPROOF(m - k, d[k..n], false)` and then `H(d[0..k])`.
 //!
-//! The two numbers decide how many hashes there are, so a proof has one encoding; other lengths are
-//! refused.
+//! The two numbers determine how many hashes there are, and other lengths are refused, so a proof
+//! has one encoding.
 //!
 //! # Why this binds
 //!
-//! Leaves and nodes are hashed under different keys, so neither passes for the other; the shape is
-//! a function of the size, and the root states it, so an index or a size cannot be read another
-//! way. Finding two histories with one root is finding a collision of keyed BLAKE3. The size is in
-//! no hash: under a false size, a true hash shows entries at indices they do not have. A signature
-//! of a history must cover the pair.
+//! Leaves and inner nodes are hashed under different keys, so neither can pass for the other. The
+//! size determines the tree's shape and is part of the root, so an index or a size cannot be
+//! reinterpreted. Finding two histories with one root therefore means finding a collision of keyed
+//! BLAKE3.
+//!
+//! No hash covers the size, however. Together with a false size, a true hash could prove entries at
+//! indices that they do not have. So a signature of a history must cover both the size and the
+//! hash.
 
 mod log;
 mod proof;
@@ -68,7 +73,7 @@ use crate::Hash;
 pub const HISTORY_LEAF_KEY: &[u8; 32] = b"smt-trie history leaf BLAKE3 k 1";
 /// Key of the keyed BLAKE3 that hashes two subtrees: 32 ASCII bytes.
 pub const HISTORY_NODE_KEY: &[u8; 32] = b"smt-trie history node BLAKE3 k 1";
-/// Most entries of a history: no path is longer than 48 hashes.
+/// The greatest number of entries in a history. It keeps every path within 48 hashes.
 pub const HISTORY_SIZE_MAX: u64 = 1 << 48;
 
 /// What a history commits to: how many entries it has, and the hash of the tree over them.
@@ -85,19 +90,21 @@ impl HistoryRoot {
     pub const EMPTY: Self = Self { size: 0, hash: [0; 32] };
 }
 
-/// The history has [`HISTORY_SIZE_MAX`] entries.
+/// The error for appending to a history that already has [`HISTORY_SIZE_MAX`] entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("a history has at most {HISTORY_SIZE_MAX} entries")]
 pub struct HistoryFull;
 
-/// A history as its appender needs it: its size and the roots of its complete subtrees.
+/// The state that is needed to append to a history: its size and its *peaks*, the roots of the
+/// complete subtrees that it consists of.
 ///
-/// Encoded (borsh) as `size (u64) · peaks`, 32 bytes for each bit set in the size, highest bit
-/// first.
+/// The borsh encoding is `size (u64) · peaks`, with 32 bytes for each bit that is set in the size,
+/// highest bit first.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct History {
     size: u64,
-    /// Roots of the subtrees of `2^h` entries for each bit `h` of the size, largest first.
+    /// The peaks, largest first. Each bit `h` that is set in the size has one, the root of a
+    /// subtree of `2^h` entries.
     peaks: Vec<Hash>,
 }
 
@@ -117,31 +124,33 @@ impl History {
         HistoryRoot { size: self.size, hash: bag(self.peaks.iter().copied()) }
     }
 
-    /// The complete subtrees that the history consists of, largest first: height, index among those
-    /// of its height, hash. Whoever goes on from here without earlier nodes needs these for proofs
-    /// about later entries.
+    /// Iterates over the peaks, largest first. Each item is the peak's height, its index among the
+    /// nodes of that height, and its hash.
+    ///
+    /// A replica may start from this state without having the earlier nodes of the tree. It must
+    /// store the peaks, because proofs of later entries include them.
     pub fn peaks(&self) -> impl Iterator<Item = (u8, u64, &Hash)> {
         let size = self.size;
         let heights = (0..64u8).rev().filter(move |height| size >> height & 1 == 1);
         heights.zip(&self.peaks).map(move |(height, peak)| (height, (size >> height) ^ 1, peak))
     }
 
-    /// Adds an entry behind all others. Cost: two hashes on average.
+    /// Appends an entry. This costs two hashes on average.
     ///
     /// # Errors
     ///
-    /// [`HistoryFull`]; nothing is changed then.
+    /// [`HistoryFull`], in which case the history is unchanged.
     pub fn append(&mut self, entry: &Hash) -> Result<(), HistoryFull> {
         self.append_with(entry, |_, _, _| ())
     }
 
-    /// [`History::append`] that also gives every node the entry completes to `completed`, with its
-    /// height and its index among the nodes of that height: what a [`HistoryNodes`] keeps. Leaf
-    /// first.
+    /// Appends an entry like [`History::append`], and calls `completed` for every node that the
+    /// entry completes, starting with the leaf. The arguments are the node's height, its index
+    /// among the nodes of that height, and its hash. A [`HistoryNodes`] stores exactly these nodes.
     ///
     /// # Errors
     ///
-    /// [`HistoryFull`]; nothing is changed then.
+    /// [`HistoryFull`], in which case the history is unchanged.
     pub fn append_with(
         &mut self,
         entry: &Hash,
@@ -151,8 +160,8 @@ impl History {
             self.size.checked_add(1).filter(|&size| size <= HISTORY_SIZE_MAX).ok_or(HistoryFull)?;
         let mut hash = leaf_hash(entry);
         completed(0, self.size, &hash);
-        // A carry as in binary addition: each trailing one of the old size is a peak that is now a
-        // left half.
+        // Merge peaks like the carries of a binary addition. Each 1 bit at the low end of the old
+        // size stands for a peak. That peak becomes the left half of a subtree of twice its size.
         for height in (1..=48).take(usize_of_u32(self.size.trailing_ones())) {
             let left = self.peaks.pop().expect("there is a peak for each bit of the size");
             hash = node_hash(&left, &hash);
@@ -197,13 +206,14 @@ fn node_hash(left: &Hash, right: &Hash) -> Hash {
     *blake3::keyed_hash(HISTORY_NODE_KEY, &both).as_bytes()
 }
 
-/// The tree over complete subtrees of falling size, left to right: each is the left half of what
-/// follows it.
+/// Combines `peaks`, given in descending order of size, into the tree's hash. Each peak is the left
+/// child of a node whose right child combines all later peaks.
 fn bag(peaks: impl DoubleEndedIterator<Item = Hash>) -> Hash {
     peaks.rev().reduce(|right, left| node_hash(&left, &right)).unwrap_or(HistoryRoot::EMPTY.hash)
 }
 
-/// A count below 2^32 as a length; no platform with fewer bits holds a trie.
+/// Converts a count to `usize`. This saturates only on platforms with fewer than 32 bits, which
+/// cannot hold a trie anyway.
 fn usize_of_u32(count: u32) -> usize {
     usize::try_from(count).unwrap_or(usize::MAX)
 }

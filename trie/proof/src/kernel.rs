@@ -1,7 +1,8 @@
-//! BLAKE3 of 128 bytes, whole or from its middle, one at a time or many side by side.
+//! Fast BLAKE3 for the 128-byte preimages of trie nodes: one at a time, many in parallel with SIMD,
+//! or resumed from the state after the first half (the *midstate*).
 //!
-//! A node's preimage is one BLAKE3 chunk of two 64-byte blocks: two compressions. Many preimages go
-//! to the `blake3` crate's own many-input code.
+//! A preimage is one BLAKE3 chunk of two 64-byte blocks, so it takes two compressions. Batches use
+//! the `blake3` crate's own code for many inputs.
 
 #![allow(
     clippy::indexing_slicing,
@@ -28,7 +29,7 @@ pub type Half = [u8; NODE_BYTES / 2];
 pub type Midstate = [u8; 32];
 
 const HALF_BYTES: u8 = 64;
-/// The initial chaining value, and BLAKE3's constants; those of SHA-256.
+/// BLAKE3's initial chaining value, which is that of SHA-256.
 const IV: [u32; 8] = [
     0x6A09_E667,
     0xBB67_AE85,
@@ -43,13 +44,14 @@ const CHUNK_START: u8 = 1;
 const CHUNK_END: u8 = 2;
 const ROOT: u8 = 8;
 
-/// How many references to blocks stand on the stack for one call.
+/// The number of preimages per call of `hash_many`. Their references are kept in an array on the
+/// stack.
 const GROUP: usize = 64;
 
-/// The hashes of many preimages, `hashes[i]` that of `blocks[i]`; what is longer on one side is
-/// left alone.
+/// Hashes many preimages, writing the hash of `blocks[i]` to `hashes[i]`. If one slice is longer,
+/// its excess is ignored.
 ///
-/// Cost: two compressions a block, up to sixteen blocks side by side.
+/// Each preimage takes two compressions, and up to sixteen preimages are hashed in parallel.
 pub fn hash_blocks(blocks: &[Block], hashes: &mut [Hash]) {
     hash_blocks_on(Platform::detect(), blocks, hashes);
 }
@@ -73,7 +75,8 @@ fn hash_blocks_on(platform: Platform, blocks: &[Block], hashes: &mut [Hash]) {
     }
 }
 
-/// The hash of one preimage, without the `blake3` crate's general entry. Cost: two compressions.
+/// Hashes one preimage with two direct compressions, bypassing the `blake3` crate's general-purpose
+/// hasher.
 pub fn block_hash(block: &Block) -> Hash {
     let platform = Platform::detect();
     let (halves, _) = block.as_chunks();
@@ -83,14 +86,15 @@ pub fn block_hash(block: &Block) -> Hash {
     to_bytes(&state)
 }
 
-/// What BLAKE3 has made of the first half of a preimage. Cost: one compression.
+/// Returns BLAKE3's chaining value after the first half of a preimage. Costs one compression.
 pub fn midstate(first: &Half) -> Midstate {
     let mut state = IV;
     Platform::detect().compress_in_place(&mut state, first, HALF_BYTES, 0, CHUNK_START);
     to_bytes(&state)
 }
 
-/// The hash of a preimage of which `midstate` stands for the first half. Cost: one compression.
+/// Completes the hash of a preimage from the `midstate` of its first half and from its `second`
+/// half. Costs one compression.
 pub(crate) fn finish(midstate: &Midstate, second: &Half) -> Hash {
     let mut state = [0; 8];
     for (word, bytes) in state.iter_mut().zip(midstate.as_chunks().0) {

@@ -1,4 +1,6 @@
-//! A key as a fraction in base 3: exact integer arithmetic, no division of big numbers.
+//! Converts a key to its *path* in the ternary trie: the first 162 base-3 digits (*trits*) of the
+//! fraction key / 2^256. The conversion uses exact integer arithmetic, and never divides big
+//! numbers.
 
 #![allow(
     clippy::indexing_slicing,
@@ -10,20 +12,23 @@
 
 use crate::Key;
 
-/// Trits in a key path. `3^162 > 2^256 > 3^161`: fewer would let two keys share a path.
+/// The number of trits in a key path. With fewer, two keys could share a path, because
+/// `3^162 > 2^256 > 3^161`.
 pub const PATH_TRITS: u8 = 162;
 
-/// Trits that [`leading_trits`] gives, and one 64-bit multiplication yields: `3^40 < 2^64 < 3^41`.
+/// The number of trits that [`leading_trits`] returns. It is the most that one 64-bit
+/// multiplication yields, because `3^40 < 2^64 < 3^41`.
 pub const LEADING_TRITS: u8 = 40;
 /// Bytes of a path's encoding.
 pub const PATH_BYTES: usize = 48;
 
 const STEP_TRITS: u32 = LEADING_TRITS as u32;
 const STEP: u64 = 3u64.pow(STEP_TRITS);
-/// Trits left for the fifth step.
+/// The number of trits that remain after four steps of 40.
 const LAST_TRITS: u32 = PATH_TRITS as u32 - 4 * STEP_TRITS;
 
-/// Two-bit forms of all numbers of five trits, first trit in the highest bits.
+/// Maps each five-trit number to its trits at two bits each, with the first trit in the highest
+/// bits.
 const FIVE_TRITS: [u16; 243] = {
     let mut table = [0; 243];
     let mut n = 0;
@@ -35,8 +40,9 @@ const FIVE_TRITS: [u16; 243] = {
     table
 };
 
-/// The two-bit form of a number of forty trits. Halving it each time keeps the divisions
-/// independent.
+/// Converts a number of forty trits to a form with two bits per trit. The number is split into
+/// halves recursively. Unlike taking off one digit after another, this keeps the divisions
+/// independent, so the processor can overlap them.
 fn forty_trits(number: u64) -> u128 {
     let ten = |number: u32| {
         u64::from(FIVE_TRITS[(number / 243) as usize]) << 10
@@ -47,17 +53,19 @@ fn forty_trits(number: u64) -> u128 {
     u128::from(twenty((number / half) as u32)) << 40 | u128::from(twenty((number % half) as u32))
 }
 
-/// The 162 trits of a key, most significant first; ordered as their keys are.
+/// The 162 trits of a key, most significant first. Paths sort in the same order as their keys.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct KeyPath {
-    /// Two bits a trit, 32 trits a word, first trit in the highest bits; the unused tail is zero.
+    /// The trits, at two bits each and 32 to a word. The first trit is in the highest bits, and the
+    /// unused bits at the end are zero.
     words: [u64; 6],
 }
 
-/// The first 40 trits of the path of `key`, as one number: `floor(key * 3^40 / 2^256)`, below
-/// `3^40`.
+/// Returns the first 40 trits of the path of `key` as one number: `floor(key * 3^40 / 2^256)`,
+/// which is below `3^40`.
 ///
-/// Ordered as keys are, so most work on paths is work on this number. Cost: four multiplications.
+/// These numbers sort like their keys, so most work on paths can use them instead. Costs four
+/// multiplications.
 #[inline]
 pub fn leading_trits(key: &Key) -> u64 {
     take_whole(&mut limbs(key), STEP)
@@ -69,7 +77,8 @@ impl KeyPath {
         let mut fraction = limbs(key);
         let [a, b, c, d] = [(); 4].map(|()| forty_trits(take_whole(&mut fraction, STEP)));
         let last = take_whole(&mut fraction, 3u64.pow(LAST_TRITS));
-        // Four pieces of 80 bits, cut anew into words of 64, and one of four bits.
+        // Repack the four pieces of 80 bits into five words of 64. The last two trits go into the
+        // sixth word.
         let words = [
             (a >> 16) as u64,
             (a << 48) as u64 | (b >> 32) as u64,
@@ -81,9 +90,10 @@ impl KeyPath {
         Self { words }
     }
 
-    /// Trit `index`, 0 to 2; index 0 decides at the root of the network's trie.
+    /// Returns the trit at `index`, which is 0, 1 or 2. The root of the network's trie branches on
+    /// index 0.
     ///
-    /// Indices from [`PATH_TRITS`] on answer 0.
+    /// Returns 0 for indices from [`PATH_TRITS`] on.
     pub fn trit(&self, index: u8) -> u8 {
         let index = usize::from(index);
         self.words.get(index / 32).map_or(0, |word| (word >> (62 - 2 * (index % 32)) & 3) as u8)
@@ -99,8 +109,8 @@ impl KeyPath {
         PATH_TRITS
     }
 
-    /// The path that shares the first `len` trits and goes on with zeros: the first in the slot at
-    /// that depth.
+    /// Keeps the first `len` trits and sets the rest to zero. The result is the smallest path with
+    /// that prefix.
     #[must_use]
     pub fn head(&self, len: u8) -> Self {
         let mut words = self.words;
@@ -114,8 +124,8 @@ impl KeyPath {
         Self { words }
     }
 
-    /// The path with another trit at `index`; `trit` is 0 to 2. Indices from [`PATH_TRITS`] on
-    /// change nothing.
+    /// Returns this path with the trit at `index` set to `trit`, which is 0, 1 or 2. An index from
+    /// [`PATH_TRITS`] on changes nothing.
     #[must_use]
     pub fn with_trit(mut self, index: u8, trit: u8) -> Self {
         if index < PATH_TRITS {
@@ -125,7 +135,8 @@ impl KeyPath {
         self
     }
 
-    /// Two bits a trit, first trit in the highest bits of the first byte.
+    /// Encodes the path at two bits per trit, with the first trit in the highest bits of the first
+    /// byte.
     pub fn to_bytes(&self) -> [u8; PATH_BYTES] {
         let mut bytes = [0; PATH_BYTES];
         bytes
@@ -135,7 +146,8 @@ impl KeyPath {
         bytes
     }
 
-    /// What [`KeyPath::to_bytes`] gives; `None` for anything else. Some paths are of no key.
+    /// Decodes the output of [`KeyPath::to_bytes`], and returns `None` for any other bytes. A
+    /// decoded path need not belong to any key, because there are more paths than keys.
     pub fn from_bytes(bytes: &[u8; PATH_BYTES]) -> Option<Self> {
         let mut words = [0u64; 6];
         for (word, part) in words.iter_mut().zip(bytes.chunks_exact(8)) {
@@ -158,7 +170,8 @@ impl core::fmt::Debug for KeyPath {
     }
 }
 
-/// Little-endian limbs of the key as a fraction, in units of 2^-256.
+/// Reads the big-endian key into little-endian limbs. They represent a fraction, in units of
+/// 2^-256.
 #[inline]
 fn limbs(key: &Key) -> [u64; 4] {
     let mut fraction = [0u64; 4];

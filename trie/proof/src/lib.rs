@@ -1,17 +1,16 @@
-//! What the holder of a root needs: the format of the ternary Merkle *sum* trie over BLAKE3, its
-//! proofs and their checks.
+//! The format of the ternary Merkle *sum* trie over BLAKE3, with its proofs and their verification.
 //!
 //! A trie maps 32-byte keys to a value (0 to [`VALUE_BYTES_MAX`] bytes) and a sum (u64). Its
-//! [`Root`] commits to all of it, the total of the sums included, and is a function of the key set
-//! alone: neither the order nor the batching of updates shows in it. [`prove`] answers a key with a
-//! [`Proof`] of inclusion or absence; [`prove_sums`] lets anyone recheck additions.
+//! [`Root`] commits to all entries and to the total of their sums. The root depends only on the
+//! content, and not on the order or batching of updates. [`prove`] builds a [`Proof`] of a key's
+//! inclusion or absence, and [`prove_sums`] lets anyone check the additions.
 //!
-//! Without std (it needs an allocator), so that it also compiles to WASM. The trie itself is
-//! `smt-trie`, which re-exports everything here. [`Nodes`] is how the builders of proofs read a
-//! trie; what else implementers of tries need are the preimages ([`inner_block`], [`leaf_block`],
-//! [`content`], [`Skip`]) and their hashes ([`block_hash`], [`hash_blocks`], [`midstate`]).
+//! This crate needs an allocator but not std, so it also compiles to WASM. The trie itself is
+//! `smt-trie`, which re-exports everything here. Proofs are built through the trait [`Nodes`]. An
+//! implementation of a trie also needs the preimages ([`inner_block`], [`leaf_block`], [`content`],
+//! [`Skip`]) and their hashes ([`block_hash`], [`hash_blocks`], [`midstate`]).
 //!
-//! Everything below is the format; `consensus/vectors/vectors_trie.py` recomputes
+//! The rest of this text specifies the format, and `consensus/vectors/vectors_trie.py` recomputes
 //! `trie/vectors/*.json` from this text alone.
 //!
 //! # Key path
@@ -35,8 +34,8 @@
 //!   an *inner node* with a skip of `s = min(L, 105)` trits, those at `p .. p + s`. Trit `p + s`
 //!   then leads each key to one of three child slots at depth `p + s + 1`.
 //!
-//! Metadata holds 105 skipped trits. Where `L` is larger, the rule gives a node with one child (the
-//! only case of one), whose child is again an inner node: a *chain*. Two keys sharing 161 trits
+//! A node has room for 105 skipped trits. If `L` is larger, the rule yields a *chain*: a node whose
+//! only child is another inner node. No other node has just one child. Two keys sharing 161 trits
 //! make a node of skip 105, one child, and below it a node of skip 55 with two leaves.
 //!
 //! # Hashes
@@ -55,10 +54,10 @@
 //! | 107..128 | skipped trits: 21 bytes, five a byte | value's length (u16), then 19 zero bytes |
 //!
 //! Skipped trits `a b c d e` make the byte `81a + 27b + 9c + 3d + e`, first trit first; those
-//! beyond `s` count as 0. A value of at most 64 bytes stands in its leaf itself; of a longer one
-//! the digest does, BLAKE3 in keyed mode with key [`VALUE_DIGEST_KEY`]. Sums are u64 and never
-//! wrap: an update whose total does not fit is refused. The empty trie's root is the empty slot's:
-//! 32 zero bytes, sum 0.
+//! beyond `s` count as 0. A leaf holds a value of at most 64 bytes directly. For a longer value it
+//! holds the digest, which is BLAKE3 in keyed mode with key [`VALUE_DIGEST_KEY`]. Sums are u64 and
+//! never wrap: an update whose total does not fit is refused. The empty trie's root is the empty
+//! slot's: 32 zero bytes, sum 0.
 //!
 //! # Proof encoding
 //!
@@ -70,11 +69,11 @@
 //!   that the first is not empty, bit 1 the second; only non-empty ones follow, 32 bytes each;
 //! * trit 2, *midstate*: flags 0x80 and 32 bytes, BLAKE3's chaining value (eight u32) after the
 //!   first 64 bytes of the node's preimage, which are children 0 and 1:
-//!   `compress(IV, block, counter 0, length 64, CHUNK_START)`. The verifier goes on from there:
-//!   `compress(midstate, bytes 64..128, 0, 64, CHUNK_END | ROOT)` is the node's hash. It saves the
-//!   level 32 bytes, and checking it a compression.
+//!   `compress(IV, block, counter 0, length 64, CHUNK_START)`. The verifier resumes from that
+//!   state: `compress(midstate, bytes 64..128, 0, 64, CHUNK_END | ROOT)` is the node's hash. This
+//!   form saves 32 bytes in the proof and one compression in its verification.
 //!
-//! The *end* is what stands in the slot the levels lead to:
+//! The *end* is the content of the slot that the levels lead to:
 //!
 //! | tag (u8) | end | body |
 //! | --- | --- | --- |
@@ -84,14 +83,15 @@
 //! | 3 | inner node whose skip the key leaves: absence | `s` (u8), `ceil(s / 5)` bytes of skipped trits, flags (u8, bits 0 to 2: children), sum (u64), non-empty children |
 //!
 //! A proof in the empty trie has root depth 0, no levels and an empty end, whatever the trie's root
-//! depth. The formats of snapshot chunks and of the history of roots head their own modules.
+//! depth. The formats of snapshot chunks and of the history are specified in the headers of their
+//! own modules.
 //!
 //! # Why this binds
 //!
-//! Assumed of BLAKE3: collision resistance; that nobody finds a preimage of zero; and of its
-//! compression function, that nobody finds another chaining value and block for a given output
-//! (2^256 by trying), nor, building a trie, a pair of them with one output (2^128), though the
-//! chaining value is theirs to choose.
+//! We assume that BLAKE3 is collision resistant, and that nobody can find a preimage of zero. We
+//! also assume two things of its compression function, even if the attacker chooses the chaining
+//! value: nobody can find another chaining value and block for a given output (2^256 trials), and
+//! nobody who builds a trie can find two such inputs with the same output (2^128 trials).
 //!
 //! * *Collision, second preimage.* Every input has 128 bytes at fixed offsets, so equal hashes mean
 //!   equal fields; by induction from the root, equal roots mean equal tries.
@@ -102,22 +102,22 @@
 //!   verifier takes it from the key it asks about. A leaf carries its full key and depth.
 //! * *Sum.* Every node's own sum is in its preimage, so a hash has one sum.
 //! * *Midstate.* Tag, depth, skip, sum and the child on the path are all in the second half, which
-//!   the verifier writes itself. With them altered, only another chaining value that leads to the
-//!   same node hash would do: the second preimage excluded above. What a midstate hides is what
-//!   children 0 and 1 are, which no answer about a key under child 2 depends on. It is not a hash
-//!   of this format: a node's hash comes out of flags CHUNK_END and ROOT.
+//!   the verifier writes itself. To alter them, an attacker would need another chaining value that
+//!   leads to the same node hash, which is the second preimage excluded above. A midstate hides
+//!   children 0 and 1, but no answer about a key under child 2 depends on them. A midstate cannot
+//!   pass for a node's hash, which is computed with the flags CHUNK_END and ROOT.
 //! * *One form.* The trit decides between siblings and midstate, and [`Proof::verify`] refuses the
 //!   other, though siblings would lead to the same root; counts, flags, packed trits and padding
 //!   have one form each, and decoding refuses the rest. Each trie and key have one proof, and each
 //!   proof one encoding.
 //!
-//! What an inclusion proof shows: this key has this value and this sum in the trie of this hash,
-//! and this hash states this total. What it does **not** show: that the total is the sum of the
-//! leaves. Siblings enter a proof by their hash, without their sums; checked are only
-//! `child <= parent` along the path and, where the siblings are sent, equality in one-child nodes.
-//! That the sums add up is established by those who compute the root (each replica); and for the
-//! path to one key by [`prove_sums`], which sends each node on it with its children as 128-byte
-//! preimages, so that anyone can detect a wrong addition.
+//! An inclusion proof shows that a key has a certain value and sum in the trie with this root hash,
+//! and that the hash commits to the stated total. It does **not** show that the total is the sum of
+//! the leaves, because it has only the siblings' hashes and not their sums. The verifier checks
+//! only `child <= parent` along the path and, where the siblings are sent, equality in nodes with
+//! one child. Each replica establishes that the sums add up when it computes the root. Others can
+//! check this for the path to one key with [`prove_sums`], which sends each node on that path and
+//! its children as 128-byte preimages, so that anyone can detect a wrong addition.
 #![no_std]
 
 extern crate alloc;
@@ -157,7 +157,8 @@ pub use proof::{Proof, ProofError, VerifiedEntry};
 pub use prove::prove;
 pub use root::{ROOT_DEPTH_MAX, Root};
 
-/// A key: 32 bytes, ordered as bytes. Keys should be hashes; ground ones cost depth, not soundness.
+/// A key of 32 bytes, in byte order. Keys should be hashes. An attacker who grinds keys with a long
+/// common prefix makes the trie deeper, but cannot forge proofs.
 pub type Key = [u8; 32];
 
 /// A BLAKE3 digest of a node, or [`EMPTY_HASH`].

@@ -1,4 +1,8 @@
-//! The 128-byte preimages of nodes; the crate header has the table.
+//! Builds the 128-byte preimages that are hashed for trie nodes. The crate header has the layout.
+//!
+//! A preimage is called a *block*. A *slot* is a position in the trie, at a depth that is counted
+//! in trits (base-3 digits). An inner node's *skip* is the run of trits that all keys below it
+//! share before it branches.
 
 #![allow(
     clippy::indexing_slicing,
@@ -11,9 +15,9 @@ use crate::kernel::{self, Block, Half, Midstate, NODE_BYTES};
 use crate::key_path::{KeyPath, PATH_TRITS};
 use crate::{Hash, Key};
 
-/// Longest value, in bytes.
+/// The greatest size of a value, in bytes.
 pub const VALUE_BYTES_MAX: usize = 1024;
-/// Most trits one inner node skips: 21 bytes of five trits.
+/// The greatest number of trits that one inner node skips. They fill 21 bytes at five trits each.
 pub const SKIP_TRITS_MAX: u8 = 105;
 /// Hash of the empty slot and of the empty trie.
 pub const EMPTY_HASH: Hash = [0; 32];
@@ -21,7 +25,8 @@ pub const EMPTY_HASH: Hash = [0; 32];
 pub const TAG_INNER: u8 = 1;
 /// Tag of a leaf, byte 96 of its preimage.
 pub const TAG_LEAF: u8 = 2;
-/// Longest value a leaf's preimage holds itself; of a longer one it holds the digest.
+/// The greatest size of a value that a leaf's preimage holds directly. A longer value is replaced
+/// by its digest.
 pub const VALUE_INLINE_MAX: usize = 64;
 /// Key of the keyed BLAKE3 that digests values: 32 ASCII bytes.
 pub const VALUE_DIGEST_KEY: &[u8; 32] = b"smt-trie leaf value BLAKE3 key 1";
@@ -29,13 +34,15 @@ pub const VALUE_DIGEST_KEY: &[u8; 32] = b"smt-trie leaf value BLAKE3 key 1";
 /// Bytes that hold a full skip.
 pub(crate) const SKIP_BYTES: usize = 21;
 
-// A chain needs at most one one-child node: what that leaves of the path fits one skip.
+// A skip of more than `SKIP_TRITS_MAX` trits is split over several nodes. This asserts that two
+// nodes always suffice: what remains of a path after the first node fits into the second.
 const _: () = assert!(PATH_TRITS - (SKIP_TRITS_MAX + 1) <= SKIP_TRITS_MAX);
 
-/// A preimage to be written.
+/// An all-zero preimage, to be filled in.
 pub(crate) const EMPTY_BLOCK: Block = [0; NODE_BYTES];
 
-/// Trits an inner node skips: their number and the packed form, zero beyond them.
+/// The trits that an inner node skips: their number, and the trits packed five to a byte and padded
+/// with zeros.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Skip {
     pub(crate) len: u8,
@@ -51,7 +58,7 @@ impl Skip {
         self.len
     }
 
-    /// Whether there is none.
+    /// Whether the skip has no trits.
     pub fn is_empty(&self) -> bool {
         self.len == 0
     }
@@ -78,7 +85,7 @@ impl Skip {
     pub(crate) fn is_canonical(&self) -> bool {
         let len = usize::from(self.len);
         self.packed.iter().enumerate().all(|(i, &byte)| {
-            // Trits of this byte that are in use; the others must be zero.
+            // Count the trits of this byte that are in use. The others must be zero.
             let used = len.saturating_sub(5 * i);
             match used {
                 0 => byte == 0,
@@ -128,7 +135,8 @@ pub(crate) fn second_half_mut(block: &mut Block) -> &mut Half {
     &mut block.as_chunks_mut().0[1]
 }
 
-/// What a proof by way of child 2 has of the others.
+/// Computes the BLAKE3 midstate over children 0 and 1, which a proof carries in their place if its
+/// path leads to child 2.
 pub(crate) fn midstate(child_0: &Hash, child_1: &Hash) -> Midstate {
     let mut first = [0; 64];
     first[..32].copy_from_slice(child_0);
@@ -144,7 +152,8 @@ fn inner_tail(slot: u8, skip: &Skip, child: &Hash, sum: u64) -> Half {
     tail
 }
 
-/// Writes [`inner_tail`] but for the skipped trits, for which it returns the room.
+/// Writes the second half of an inner node's preimage like [`inner_tail`], except for the skipped
+/// trits. Returns the bytes in `tail` where the caller must write those trits.
 #[inline]
 pub(crate) fn write_inner_tail<'a>(
     tail: &'a mut Half,
@@ -164,10 +173,12 @@ pub(crate) fn write_inner_tail<'a>(
 /// Bytes 32..96 of a leaf's preimage: the value padded with zeros, or its digest and zeros.
 pub type Content = [u8; VALUE_INLINE_MAX];
 
-/// What stands for a value of at most [`VALUE_BYTES_MAX`] bytes in its leaf's preimage.
+/// Returns the form in which a leaf's preimage holds `value`: the value itself up to
+/// [`VALUE_INLINE_MAX`] bytes, and otherwise its digest, which costs one hash. `value` has at most
+/// [`VALUE_BYTES_MAX`] bytes.
 ///
-/// Which of the two forms it has is a function of the length alone, which is hashed beside it.
-/// Cost: none up to [`VALUE_INLINE_MAX`] bytes, one hash of the value beyond.
+/// The two forms cannot be confused, because the value's length decides between them and is hashed
+/// too.
 #[inline]
 pub fn content(value: &[u8]) -> Content {
     let mut content = [0; VALUE_INLINE_MAX];
@@ -193,7 +204,8 @@ pub fn leaf_block(slot: u8, key: &Key, content: &Content, value_len: u16, sum: u
     block
 }
 
-/// The tag, the child hashes (or key and digest) and the sum a preimage states.
+/// Reads a preimage's tag, its first three 32-byte fields, and its sum. The fields are an inner
+/// node's child hashes, or a leaf's key and content.
 pub(crate) fn block_fields(block: &Block) -> (u8, [Hash; 3], u64) {
     let mut fields = [EMPTY_HASH; 3];
     for (field, source) in fields.iter_mut().zip(block.chunks_exact(32)) {

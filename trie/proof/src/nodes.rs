@@ -1,14 +1,18 @@
-//! Read access to a trie's nodes: what the builders of proofs walk.
+//! Read access to a trie's nodes, through which proofs and chunks are built.
+//!
+//! A *slot* is a position in the trie, at a depth that is counted in trits (base-3 digits). It is
+//! empty, or holds a leaf or an inner node. An inner node's *skip* is the run of trits that all
+//! keys below it share, and the next trit, the *turn*, selects one of three children.
 
 use crate::kernel::Block;
 use crate::key_path::KeyPath;
 use crate::node::{Skip, content, inner_block, leaf_block};
 use crate::{Hash, Key};
 
-/// A trie as the hash format has it. Implemented by tries; everything that builds proofs or chunks
-/// is generic over it.
+/// Presents a trie's nodes in the form in which they are hashed, whatever its layout in memory. All
+/// code that builds proofs or chunks is generic over this trait.
 pub trait Nodes {
-    /// Names the content of one slot.
+    /// A handle for one slot.
     type At: Copy;
 
     /// Depth of the root slot, in trits from the network's root.
@@ -17,11 +21,11 @@ pub trait Nodes {
     /// The root slot.
     fn root_slot(&self) -> Self::At;
 
-    /// What stands in a slot.
+    /// Reads the content of the slot `at`.
     fn open(&self, at: Self::At) -> Slot<'_>;
 
-    /// The slot of child `turn` (0 to 2) of the inner node at `at`; only asked for children that
-    /// are not empty.
+    /// Returns the slot of child `turn` (0 to 2) of the inner node at `at`. Callers ask only for
+    /// children that are not empty.
     fn child(&self, at: Self::At, turn: u8) -> Self::At;
 }
 
@@ -39,23 +43,23 @@ pub enum Slot<'a> {
 /// A leaf with its slot's depth.
 #[derive(Clone, Copy, Debug)]
 pub struct LeafNode<'a> {
-    /// Depth of its slot.
+    /// The depth of the leaf's slot.
     pub slot: u8,
-    /// Its key.
+    /// The leaf's key.
     pub key: &'a Key,
-    /// Its value.
+    /// The leaf's value.
     pub value: &'a [u8],
-    /// Its sum.
+    /// The amount that the leaf adds to the trie's sum.
     pub sum: u64,
 }
 
-/// An inner node as it is hashed; a skip too long for one node is two of these, the upper with one
-/// child.
+/// An inner node in the form in which it is hashed. A skip that is too long for one node is split
+/// over two, of which the upper has one child.
 #[derive(Clone, Copy, Debug)]
 pub struct InnerNode {
-    /// Depth of its slot.
+    /// The depth of the node's slot.
     pub slot: u8,
-    /// The trits it skips, `slot .. slot + skip.len()`.
+    /// The trits that the node skips, which are those at `slot .. slot + skip.len()`.
     pub skip: Skip,
     /// Sum of all leaves below.
     pub sum: u64,
@@ -75,7 +79,7 @@ impl Slot<'_> {
 }
 
 impl LeafNode<'_> {
-    /// The preimage of its hash.
+    /// Returns the preimage of the leaf's hash.
     pub fn block(&self) -> Block {
         leaf_block(self.slot, self.key, &content(self.value), self.value_len(), self.sum)
     }
@@ -88,12 +92,12 @@ impl LeafNode<'_> {
 }
 
 impl InnerNode {
-    /// The preimage of its hash.
+    /// Returns the preimage of the node's hash.
     pub fn block(&self) -> Block {
         inner_block(self.slot, &self.skip, &self.children, self.sum)
     }
 
-    /// Whether a key with this path has the trits the node skips.
+    /// Whether `path` has the trits that this node skips, so that its key can be below the node.
     pub(crate) fn agrees(&self, path: &KeyPath) -> bool {
         Skip::of_path(path, self.slot, self.skip.len) == self.skip
     }

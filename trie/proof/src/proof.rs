@@ -1,8 +1,14 @@
-//! Inclusion and absence proofs: what they hold and how they are checked.
+//! Proofs of inclusion and absence in the Merkle sum trie, and their verification.
 //!
-//! A [`Proof`] comes from [`crate::prove`] or from [`Proof::decode`], both of which give only the
-//! canonical shape (see `codec.rs`: skips and depths in range, sums that do not shrink upwards,
-//! one-child nodes by the rule). [`Proof::verify`] does what depends on key and root.
+//! A key's *path* is the key written in trits (base-3 digits). A proof lists the inner nodes on
+//! that path, called *levels*, and its *end*: the content of the *slot* (trie position) that they
+//! lead to. Each inner node *skips* the trits that all keys below it share, and then branches on
+//! the next one, the *turn*.
+//!
+//! A [`Proof`] comes only from [`crate::prove`] or [`Proof::decode`], so its structure is always
+//! canonical. As `codec.rs` checks, skips and depths are in range, no child's sum exceeds its
+//! parent's, and nodes with one child occur only where the format allows them. [`Proof::verify`]
+//! adds the checks that depend on the key and the root.
 
 use alloc::vec::Vec;
 
@@ -16,7 +22,7 @@ use crate::{EMPTY_HASH, Hash, Key, Root};
 
 /// A proof that a key has a certain value and sum under a root, or that it is absent.
 ///
-/// It answers nothing by itself: only the [`VerifiedEntry`] that [`Proof::verify`] returns does.
+/// Its content is untrusted until [`Proof::verify`] returns a [`VerifiedEntry`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proof {
     pub(crate) root_depth: u8,
@@ -25,7 +31,8 @@ pub struct Proof {
     pub(crate) end: End,
 }
 
-/// An inner node on the key's path. Its skip's trits and its depth are the key's.
+/// An inner node on the key's path. The proof omits the node's depth and skipped trits, which the
+/// verifier derives from the levels above and from the key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Level {
     pub(crate) skip_len: u8,
@@ -36,14 +43,16 @@ pub(crate) struct Level {
 /// The children of a level that are not on the path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum OffPath {
-    /// For a key that turns to child 0 or 1: the other two in child order, [`EMPTY_HASH`] where
-    /// there is none.
+    /// The hashes of the other two children, in order, if the path leads to child 0 or 1. An empty
+    /// child is [`EMPTY_HASH`].
     Siblings([Hash; 2]),
-    /// For a key that turns to child 2: what BLAKE3 has made of children 0 and 1.
+    /// BLAKE3's chaining value after children 0 and 1, if the path leads to child 2.
     Midstate(Midstate),
 }
 
-/// What stands in the slot the levels lead to.
+/// The content of the slot that the levels lead to. `Present` proves inclusion. The others prove
+/// absence: the slot is empty, holds another key's leaf, or holds an inner node whose skip differs
+/// from the key's path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum End {
     Empty,
@@ -52,7 +61,7 @@ pub(crate) enum End {
     Diverging { skip: Skip, sum: u64, children: [Hash; 3] },
 }
 
-/// Why a well-formed proof does not show what it should.
+/// Why a well-formed proof fails verification.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ProofError {
@@ -62,9 +71,9 @@ pub enum ProofError {
         blake3::Hash::from_bytes(got.hash).to_hex(), got.sum,
         blake3::Hash::from_bytes(want.hash).to_hex(), want.sum)]
     RootMismatch {
-        /// Where the proof leads.
+        /// The root that the proof leads to.
         got: Root,
-        /// The root it was checked against.
+        /// The root that the proof was checked against.
         want: Root,
     },
     /// A level carries siblings where the key's trit asks for a midstate, or the other way round.
@@ -73,13 +82,14 @@ pub enum ProofError {
         /// Depth of the node's slot.
         depth: u8,
     },
-    /// An absence proof by another leaf names the very key, or one that does not belong there.
+    /// The leaf that is to prove absence has the queried key itself, or a key that does not belong
+    /// in that slot.
     #[error("the other leaf, at depth {depth}, cannot show that the key is absent")]
     OtherLeafUnfit {
         /// Depth of the leaf's slot.
         depth: u8,
     },
-    /// An absence proof by a diverging skip whose trits are the key's own.
+    /// The inner node that is to prove absence has a skip that matches the key's path.
     #[error("the skip at depth {depth} does not part from the key")]
     NotDiverging {
         /// Depth of the node's slot.
@@ -87,7 +97,7 @@ pub enum ProofError {
     },
 }
 
-/// What a proof has shown about a key; it comes from nothing but a check that passed.
+/// The verified facts about a key. This type can only be obtained by verifying a proof.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct VerifiedEntry {
@@ -118,26 +128,27 @@ impl VerifiedEntry {
 }
 
 impl Proof {
-    /// Checks the proof for `key` against `root`.
+    /// Verifies the proof for `key` against `root`. This costs one hash of 128 bytes per level.
     ///
-    /// Shown are the key's value and own sum (or its absence) in the trie with this root, and that
-    /// the root's hash states this total; not that the siblings' sums add up to it (see the crate
-    /// header and [`crate::prove_sums`]). Whether the key belongs to the trie at all, by its first
-    /// root-depth trits, is the caller's question: a foreign key is absent.
-    /// Cost: one hash of 128 bytes a level.
+    /// Success establishes the key's value and own sum, or its absence. It also establishes that
+    /// the root's hash commits to the root's total. It does not establish that the siblings' sums
+    /// add up to that total: see the crate header and [`crate::prove_sums`].
+    ///
+    /// A trie may hold only the keys with a certain prefix, such as those of one shard. The caller
+    /// must check that `key` has that prefix, because a key of another trie is simply reported as
+    /// absent.
     ///
     /// # Errors
     ///
-    /// [`ProofError`], whenever anything was altered or belongs to another key or root.
+    /// [`ProofError`] if anything was altered, or belongs to another key or root.
     pub fn verify(&self, root: &Root, key: &Key) -> Result<VerifiedEntry, ProofError> {
         let path = KeyPath::new(key);
-        // The shape check bounds the depth by the path's length, so nothing saturates in a proof
-        // that decoded.
+        // Decoding has bounded the depth by the length of a path, so this sum cannot saturate.
         let slot = Level::slot_below(&self.levels, self.root_depth);
         self.end.check(self.root_depth, slot, key, &path)?;
         let mut block = EMPTY_BLOCK;
-        let ends = self.end.write_block(slot, key, &mut block);
-        let hash = if ends { block_hash(&block) } else { EMPTY_HASH };
+        let has_node = self.end.write_block(slot, key, &mut block);
+        let hash = if has_node { block_hash(&block) } else { EMPTY_HASH };
         let hash = Level::climb(&self.levels, slot, &path, hash)?;
         let sum = self.levels.first().map_or(self.end.sum(), |top| top.sum);
         let got = Root { hash, sum };
@@ -149,15 +160,16 @@ impl Proof {
 }
 
 impl Level {
-    /// Depth of the slot below all `levels`, the first of which stands at depth `slot`.
+    /// Returns the depth of the slot below the last of `levels`, given that the first is at depth
+    /// `slot`.
     pub(crate) fn slot_below(levels: &[Self], slot: u8) -> u8 {
         levels
             .iter()
             .fold(slot, |slot, level| slot.saturating_add(level.skip_len).saturating_add(1))
     }
 
-    /// Goes up from the slot at depth `slot` on `path`, below all `levels`, whose hash is `hash`;
-    /// answers the hash of the first level's node.
+    /// Hashes up through `levels` along `path`, and returns the hash of the topmost level's node.
+    /// `slot` and `hash` are the depth and the hash of the slot below the last level.
     pub(crate) fn climb(
         levels: &[Self],
         slot: u8,
@@ -176,13 +188,17 @@ impl Level {
         Ok(hash)
     }
 
-    /// Depth of the slot of a level whose child slots are at depth `below`.
+    /// Returns the depth of this level's slot, given that its children are at depth `below`.
     pub(crate) fn slot_above(&self, below: u8) -> u8 {
         below.saturating_sub(self.skip_len).saturating_sub(1)
     }
 
-    /// Writes the preimage of this level, at depth `slot` on `path`, over the child `on_path`;
-    /// where the level has a midstate, which is given back, the second half alone.
+    /// Writes the preimage of this level's node into `block`. The node is at depth `slot` on
+    /// `path`, and `on_path` is the hash of its child on that path.
+    ///
+    /// If the level carries a midstate, BLAKE3's state after the first half of the preimage, only
+    /// the second half is written and the midstate is returned. A level must have a midstate if the
+    /// path leads to child 2, and sibling hashes otherwise. If it has the wrong one, this fails.
     fn write_block(
         &self,
         slot: u8,
@@ -207,23 +223,30 @@ impl Level {
 }
 
 impl End {
-    /// Whether this end, in the slot at depth `slot`, can say something of the key.
+    /// Checks that this end, in the slot at depth `slot`, can prove anything about `key`. If the
+    /// end is another key's leaf, that key must share `path` down to the slot. If it is an inner
+    /// node, its skip must differ from `path`.
     fn check(&self, root_depth: u8, slot: u8, key: &Key, path: &KeyPath) -> Result<(), ProofError> {
         match self {
             Self::Empty | Self::Present { .. } => Ok(()),
             Self::OtherLeaf { key: other, .. } => {
-                let fits = other != key && KeyPath::new(other).agrees(path, root_depth, slot);
-                if fits { Ok(()) } else { Err(ProofError::OtherLeafUnfit { depth: slot }) }
+                let is_other_key_in_slot =
+                    other != key && KeyPath::new(other).agrees(path, root_depth, slot);
+                if is_other_key_in_slot {
+                    Ok(())
+                } else {
+                    Err(ProofError::OtherLeafUnfit { depth: slot })
+                }
             }
             Self::Diverging { skip, .. } => {
-                let parts = Skip::of_path(path, slot, skip.len) != *skip;
-                if parts { Ok(()) } else { Err(ProofError::NotDiverging { depth: slot }) }
+                let diverges = Skip::of_path(path, slot, skip.len) != *skip;
+                if diverges { Ok(()) } else { Err(ProofError::NotDiverging { depth: slot }) }
             }
         }
     }
 
-    /// Writes the preimage of what stands in the slot at depth `slot` to which `key` leads; `false`
-    /// if nothing does.
+    /// Writes the preimage of this end's node, for the slot at depth `slot` on the path of `key`.
+    /// Returns `false` if the slot is empty.
     fn write_block(&self, slot: u8, key: &Key, block: &mut Block) -> bool {
         *block = match self {
             Self::Empty => return false,
@@ -240,7 +263,7 @@ impl End {
         true
     }
 
-    /// Sum of what stands in the slot.
+    /// Returns the sum of this end's node, or 0 for an empty slot.
     fn sum(&self) -> u64 {
         match self {
             Self::Empty => 0,

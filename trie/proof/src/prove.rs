@@ -1,4 +1,7 @@
-//! Building proofs from a trie.
+//! Builds proofs of inclusion or absence from a trie.
+//!
+//! A proof lists the inner nodes on a key's path, called *levels*, and its *end*: the content of
+//! the position that they lead to. A *turn* is the index of the child that the path takes.
 
 use alloc::vec::Vec;
 
@@ -8,12 +11,14 @@ use crate::nodes::{InnerNode, LeafNode, Nodes, Slot};
 use crate::proof::{End, Level, OffPath, Proof};
 use crate::{EMPTY_HASH, Key};
 
-/// Levels above a leaf of a large trie.
+/// The typical number of levels above a leaf in a large trie, used to preallocate a proof.
 const TYPICAL_LEVELS: usize = 24;
 
-/// The proof that `key` has its value and sum, or that it is absent.
+/// Builds the proof that `key` has its value and sum, or that it is absent.
 ///
-/// Cost: one visit a level, and one compression for each where the key turns to child 2.
+/// This visits one node per level. Where the path leads to child 2, the proof replaces the hashes
+/// of the other two children by BLAKE3's state after them, the *midstate*. Each such level costs
+/// one compression.
 pub fn prove<N: Nodes>(nodes: &N, key: &Key) -> Proof {
     let path = KeyPath::new(key);
     let (mut at, mut levels) = (nodes.root_slot(), Vec::with_capacity(TYPICAL_LEVELS));
@@ -27,19 +32,20 @@ pub fn prove<N: Nodes>(nodes: &N, key: &Key) -> Proof {
             break End::Diverging { skip: inner.skip, sum: inner.sum, children: inner.children };
         }
         let turn = inner.turn(&path);
-        // First, so that the trie can fetch the child while this level is made.
+        // Look up the child first, so that the trie can prefetch it while this level is built.
         let child = (inner.child(turn) != EMPTY_HASH).then(|| nodes.child(at, turn));
         levels.push(level(&inner, turn));
         let Some(child) = child else { break End::Empty };
         at = child;
     };
-    // One encoding for "nothing is in the empty trie", whose root says no depth.
+    // The root of an empty trie does not commit to a depth, so use depth 0 to keep the proof's
+    // encoding unique.
     let nothing = levels.is_empty() && end == End::Empty;
     let root_depth = if nothing { 0 } else { nodes.root_depth() };
     Proof { root_depth, levels, end }
 }
 
-/// An inner node as a proof by way of child `turn` has it.
+/// Converts an inner node to a level of a proof whose path leads to child `turn`.
 pub(crate) fn level(inner: &InnerNode, turn: u8) -> Level {
     let [a, b, c] = inner.children;
     let off_path = match turn {
@@ -50,7 +56,8 @@ pub(crate) fn level(inner: &InnerNode, turn: u8) -> Level {
     Level { skip_len: inner.skip.len, sum: inner.sum, off_path }
 }
 
-/// What a leaf shows of `key`.
+/// Converts the leaf at the end of the path of `key` to the proof's end: inclusion if it is that
+/// key's leaf, and otherwise absence.
 fn leaf_end(leaf: &LeafNode<'_>, key: &Key) -> End {
     let sum = leaf.sum;
     if leaf.key == key {

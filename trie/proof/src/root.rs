@@ -1,11 +1,11 @@
-//! What a trie commits to.
+//! The root of a trie, which commits to its whole content.
 
 use crate::{EMPTY_HASH, Hash, PATH_TRITS};
 
-/// Deepest root: one trit is left for keys to differ in.
+/// The greatest depth of a trie's root. It leaves one trit in which keys can differ.
 pub const ROOT_DEPTH_MAX: u8 = PATH_TRITS - 1;
 
-/// What a trie commits to: the hash of its root slot and the sum of all its leaves.
+/// The commitment to a trie's content: the hash of its root node, and the sum of all its leaves.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, Hash, borsh::BorshSerialize, borsh::BorshDeserialize,
 )]

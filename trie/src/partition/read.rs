@@ -1,15 +1,21 @@
-//! Reads of a partition, as it is now or as a version sees it.
+//! Reads a partition of the trie, either as it is now or as a retained version sees it.
+//!
+//! A *cell* is a leaf or an inner node in memory. Before a cell changes, its old content is
+//! appended to a log (see `past.rs`), and the cell's *stamp* is set to that position in the log.
+//! Nodes and leaves have separate logs. A version is identified by its *moments*, the positions
+//! that the two logs had reached when it was retained.
 
 #![allow(clippy::indexing_slicing, reason = "turns are 0 to 2")]
 
 use super::{Apex, Partition, turn};
-use crate::cell::{LeafCell, Named, NodeCell, Ref};
+use crate::cell::{LeafCell, NodeCell, Ref, Target};
 use crate::entry::Entry;
 use crate::past::{Moment, Moments};
 use smt_trie_proof::{Key, KeyPath, LEADING_TRITS};
 
 impl Partition {
-    /// When the version `epoch` was retained; `None` is now.
+    /// Returns the moments at which the version `epoch` was retained, or those of the current state
+    /// if `epoch` is `None`.
     pub(crate) fn moments(&self, epoch: Option<u64>) -> Moments {
         let Some(epoch) = epoch else { return Moments::NOW };
         let found = self.versions.binary_search_by_key(&epoch, |version| version.epoch).ok();
@@ -19,7 +25,8 @@ impl Partition {
             .moments
     }
 
-    /// A node as it was at a moment.
+    /// Returns the node `number` as it was at `moment`, by following its stamps back through the
+    /// log.
     #[inline]
     pub(crate) fn node_at(&self, number: u32, moment: Moment) -> &NodeCell {
         let mut node = self.nodes.get(number);
@@ -29,7 +36,8 @@ impl Partition {
         node
     }
 
-    /// A leaf as it was at a moment.
+    /// Returns the leaf `number` as it was at `moment`, by following its stamps back through the
+    /// log.
     #[inline]
     pub(crate) fn leaf_at(&self, number: u32, moment: Moment) -> &LeafCell {
         let mut leaf = self.leaves.get(number);
@@ -44,21 +52,22 @@ impl Partition {
         leaf.value(&self.long)
     }
 
-    /// The path of some key below a node, as it was at a moment. Cost: a walk down; needed only for
-    /// prefixes of more than 40 trits.
+    /// Returns the path of some key below `node` in the version at `moments`. This walks down to a
+    /// leaf, and is needed only for prefixes longer than the 40 trits that a cell stores.
     pub(crate) fn path_below(&self, node: &NodeCell, moments: Moments) -> KeyPath {
         let mut node = node;
         loop {
             let turn = node.turns().next().expect("inner nodes have children");
-            match node.children[turn].named() {
-                Named::Leaf(leaf) => return KeyPath::new(&self.leaf_at(leaf, moments.leaves).key),
-                Named::Node(below) => node = self.node_at(below, moments.nodes),
-                Named::Nothing => unreachable!("`turns` names children that are there"),
+            match node.children[turn].target() {
+                Target::Leaf(leaf) => return KeyPath::new(&self.leaf_at(leaf, moments.leaves).key),
+                Target::Node(below) => node = self.node_at(below, moments.nodes),
+                Target::Nothing => unreachable!("`turns` names children that are there"),
             }
         }
     }
 
-    /// The leaf of `key` below `at`, as it was at a moment.
+    /// Looks up `key` in the subtree `at` of the version at `moments`. `head` is the key's first 40
+    /// trits.
     pub(crate) fn find(
         &self,
         mut at: Ref,
@@ -66,15 +75,16 @@ impl Partition {
         head: u64,
         moments: Moments,
     ) -> Option<&LeafCell> {
-        // Skips need no look: a leaf carries its key. Each step goes down at least one trit.
+        // The skipped trits need no check, because the leaf's full key is compared at the end. The
+        // loop ends because each step descends at least one trit.
         loop {
-            match at.named() {
-                Named::Nothing => return None,
-                Named::Leaf(leaf) => {
+            match at.target() {
+                Target::Nothing => return None,
+                Target::Leaf(leaf) => {
                     return Some(self.leaf_at(leaf, moments.leaves))
                         .filter(|leaf| leaf.key == *key);
                 }
-                Named::Node(node) => {
+                Target::Node(node) => {
                     let node = self.node_at(node, moments.nodes);
                     at = node.children[turn(key, head, node.branch)];
                 }
@@ -82,13 +92,13 @@ impl Partition {
         }
     }
 
-    /// The greatest key below `at`, as it was at a moment.
+    /// Returns the greatest key in the subtree `at` of the version at `moments`.
     fn last_key(&self, mut at: Ref, moments: Moments) -> Option<&Key> {
         loop {
-            match at.named() {
-                Named::Nothing => return None,
-                Named::Leaf(leaf) => return Some(&self.leaf_at(leaf, moments.leaves).key),
-                Named::Node(node) => {
+            match at.target() {
+                Target::Nothing => return None,
+                Target::Leaf(leaf) => return Some(&self.leaf_at(leaf, moments.leaves).key),
+                Target::Node(node) => {
                     let node = self.node_at(node, moments.nodes);
                     at = node.children[node.turns().last()?];
                 }
@@ -96,8 +106,8 @@ impl Partition {
         }
     }
 
-    /// The leaves below `at` whose keys are not less than `first`, in key order, as they were at a
-    /// moment.
+    /// Iterates in key order over the leaves from the key `first` on, in the subtree `at` of the
+    /// version at `moments`.
     pub(crate) fn leaves_from(
         &self,
         first: Key,
@@ -111,12 +121,12 @@ impl Partition {
                 if is_seeking && self.last_key(at, moments) < Some(&first) {
                     continue;
                 }
-                match at.named() {
-                    Named::Nothing => {}
-                    Named::Node(node) => {
+                match at.target() {
+                    Target::Nothing => {}
+                    Target::Node(node) => {
                         stack.extend(self.node_at(node, moments.nodes).children.iter().rev())
                     }
-                    Named::Leaf(leaf) => {
+                    Target::Leaf(leaf) => {
                         let leaf = self.leaf_at(leaf, moments.leaves);
                         is_seeking = false;
                         return Some((&leaf.key, Entry { value: self.value(leaf), sum: leaf.sum }));
@@ -126,15 +136,16 @@ impl Partition {
         })
     }
 
-    /// The topmost cell by value, to go with a root.
+    /// Returns a copy of the cell `at`, with all that is needed to hash it as a partition's topmost
+    /// node.
     pub(crate) fn apex(&self, at: Ref) -> Apex {
-        match at.named() {
-            Named::Nothing => Apex::Empty,
-            Named::Leaf(leaf) => {
+        match at.target() {
+            Target::Nothing => Apex::Empty,
+            Target::Leaf(leaf) => {
                 let leaf = self.leaves.get(leaf);
                 Apex::Leaf(*leaf, leaf.content(&self.long))
             }
-            Named::Node(node) => {
+            Target::Node(node) => {
                 let node = self.nodes.get(node);
                 let path = || self.path_below(node, Moments::NOW);
                 Apex::Node(*node, (node.branch > LEADING_TRITS).then(path))

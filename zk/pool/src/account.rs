@@ -1,4 +1,10 @@
-//! Finds an account's notes and history by trying its viewing key on every entry of the log.
+//! Finds a private account's notes and history by trying its viewing key on every entry of the
+//! pool's log.
+//!
+//! A *note* is an amount of money in the shielded pool, hidden by a random *blinding*. Spending a
+//! note publishes its *nullifier*, which only the owner's viewing key can link to the note. A
+//! transfer spends at most two notes, so an account with more may first have to *merge* them by
+//! paying itself.
 
 use crate::keys::{PrivateAddress, ViewingKey};
 use crate::note::{Attachment, Note};
@@ -8,10 +14,10 @@ use smt_types::{Address, Amount, Seq};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-/// What a viewing key sees.
+/// The notes and the history that a viewing key finds in the pool's log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Account {
-    /// The unspent notes, the largest first. None has the amount 0.
+    /// The unspent notes, largest first. Notes with the amount 0 are left out.
     pub notes: Vec<OwnedNote>,
     /// All changes of the balance, the oldest first.
     pub history: Vec<Event>,
@@ -20,7 +26,7 @@ pub struct Account {
 /// A note of the account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OwnedNote {
-    /// What it is worth.
+    /// The value of the note.
     pub amount: Amount,
     pub(crate) blinding: Field,
     pub(crate) position: u64,
@@ -30,15 +36,15 @@ pub struct OwnedNote {
 /// A change of the balance.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Event {
-    /// The index of its entry in the log.
+    /// The index of the log entry that caused this event.
     pub entry: u32,
-    /// Milliseconds since 1970.
+    /// The time of the entry, in milliseconds since 1970.
     pub time_ms: u64,
-    /// What has arrived: here, or at the payee.
+    /// The amount that has arrived in this account, or at the payee if this account has paid.
     pub amount: Amount,
-    /// What the account has paid on top of that.
+    /// The fees that this account has paid in addition to `amount`.
     pub fees: Amount,
-    /// What it was.
+    /// The kind of change.
     pub kind: EventKind,
 }
 
@@ -47,27 +53,27 @@ pub struct Event {
 pub enum EventKind {
     /// Public money has become a note.
     Deposited,
-    /// Somebody has paid this account. Only the memo can say who.
+    /// Somebody has paid this account. The payer is unknown, unless the memo names them.
     Received {
-        /// A stranger's text.
+        /// The payer's memo, which is untrusted text.
         memo: String,
     },
     /// This account has paid somebody.
     Sent {
-        /// The owner of the new note. `None` if the payer's wallet has not recorded that, or not
-        /// truthfully.
+        /// The owner of the new note. It is `None` if the payer's wallet has recorded no payee, or
+        /// a false one.
         payee: Option<PrivateAddress>,
     },
     /// Money has left the pool.
     Withdrawn {
-        /// Who has got it.
+        /// The public address that was paid.
         payee: Address,
-        /// The number of the pool's payment, from which its id follows.
+        /// The seq of the pool's public payment, from which the payment's id is derived.
         number: Seq,
-        /// That payment's memo.
+        /// The memo of the public payment.
         memo: String,
     },
-    /// The account has paid only itself.
+    /// The account has paid only itself, which merges two notes into one.
     Merged,
 }
 
@@ -78,14 +84,15 @@ impl Account {
         sum(self.notes.iter().map(|note| note.amount))
     }
 
-    /// What the two largest notes are worth, which the next transfer spends.
+    /// Returns the value of the two largest notes, which are the ones that the next transfer
+    /// spends.
     #[must_use]
     pub fn at_hand(&self) -> Amount {
         sum(self.notes.iter().take(2).map(|note| note.amount))
     }
 
-    /// The most that one transfer can spend after merges. Each further note takes one merge, which
-    /// costs `merge_fee`.
+    /// Returns the most that one transfer can spend if notes are merged first. Each note beyond the
+    /// largest two needs one merge, which costs `merge_fee`.
     #[must_use]
     pub fn spendable(&self, merge_fee: Amount) -> Amount {
         let further =
@@ -93,6 +100,8 @@ impl Account {
         sum(further.chain([self.at_hand()]))
     }
 
+    /// Goes through the pool's log from the start, and collects the notes and events of the account
+    /// with this viewing key.
     pub(crate) fn scan(entries: &[Entry], key: &ViewingKey) -> Account {
         let mut scanner = Scanner { key, unspent: BTreeMap::new(), position: 0 };
         let mut history = Vec::new();
@@ -132,13 +141,14 @@ impl OwnedNote {
 
 struct Scanner<'a> {
     key: &'a ViewingKey,
-    /// By nullifier.
+    /// The account's unspent notes so far, keyed by nullifier.
     unspent: BTreeMap<Element, OwnedNote>,
-    /// Where the notes of the present entry begin in the tree.
+    /// The position in the tree of notes at which the current entry's notes begin.
     position: u64,
 }
 
 impl Scanner<'_> {
+    /// Keeps the deposit's note and returns its event, if the deposit belongs to this account.
     fn deposit(&mut self, deposit: &Deposit, amount: Amount) -> Option<(EventKind, Amount)> {
         let note = Note {
             owner: self.key.address().owner,
@@ -151,11 +161,13 @@ impl Scanner<'_> {
         })
     }
 
+    /// Removes the account's notes that a transfer spends, and keeps those that it creates for the
+    /// account. Returns the resulting events.
     fn spend(&mut self, spend: &Spend, entry: &Entry) -> Vec<(EventKind, Amount)> {
         let spent = sum(spend
             .nullifiers
             .iter()
-            .filter_map(|mark| self.unspent.remove(mark))
+            .filter_map(|nullifier| self.unspent.remove(nullifier))
             .map(|note| note.amount));
         let mut own = Vec::new();
         for (output, position) in spend.outputs.iter().flatten().zip(self.position..) {
@@ -181,8 +193,8 @@ impl Scanner<'_> {
     }
 }
 
-/// Where the money of the account's spent notes has gone. `own`: the new notes that stay in the
-/// account.
+/// Returns the events of a transfer that this account has paid. The events tell where the `spent`
+/// amount has gone. `own` holds those of the transfer's new notes that belong to this account.
 fn outgoing(
     spend: &Spend,
     spent: Amount,
@@ -212,8 +224,8 @@ fn outgoing(
     events
 }
 
-/// Real notes are part of the supply. Only forged ones, which a development key allows, can reach
-/// the limit.
+/// Adds amounts, saturating at the maximum. Real notes are part of the supply and cannot overflow.
+/// Only forged notes, which a development key allows, can reach the limit.
 pub(crate) fn sum(amounts: impl IntoIterator<Item = Amount>) -> Amount {
     Amount(amounts.into_iter().fold(0, |sum, amount| sum.saturating_add(amount.0)))
 }

@@ -1,7 +1,13 @@
-//! Plans a transfer: which notes it spends, which it makes, and the inputs of its proof.
+//! Plans a transfer in the shielded pool: which notes it spends, which it creates, and the inputs
+//! of its proof.
 //!
-//! It always spends the two largest notes. So an account's notes become fewer as it pays, and a
-//! second draft from the same notes excludes the first.
+//! A *note* is a hidden amount of money in the pool, and spending it publishes its *nullifier*. An
+//! *order* is the payment that a user asks for, and a *draft* is a transfer without its proof.
+//!
+//! A transfer always spends the account's two largest notes. So the number of notes shrinks as the
+//! account pays. Two drafts from the same account state also spend the same notes, so only one of
+//! them can run. If two notes do not cover an order, the account first *merges* them by paying
+//! itself.
 
 use crate::account::{Account, OwnedNote, sum};
 use crate::keys::{PrivateAddress, SpendingKey, ViewingKey, derive};
@@ -14,36 +20,37 @@ use smt_types::payment::MAX_MEMO_BYTES;
 use smt_types::{Address, Amount};
 use smt_zk::Inputs;
 
-/// A transfer expires when so many more minutes have begun.
+/// The lifetime of a transfer in minutes, counted from the start of the minute in which it is
+/// drafted.
 const LIFETIME_MIN: u64 = 3;
 
-/// What a user wants.
+/// The payment that a user asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Order {
     /// A private payment.
     Send {
-        /// Who gets it.
+        /// The private address to pay.
         payee: PrivateAddress,
-        /// What the payee gets.
+        /// The amount that the payee receives.
         amount: Amount,
-        /// Only the payee can read it.
+        /// A memo that only the payee can read.
         memo: String,
     },
     /// A public payment from the pool.
     Withdraw {
-        /// The address of a key.
+        /// The public address to pay, which must belong to a key and not to an object.
         payee: Address,
-        /// What the payee gets.
+        /// The amount that the payee receives.
         amount: Amount,
-        /// It is public.
+        /// The public memo of the payment.
         memo: String,
     },
-    /// A withdrawal of the two largest notes, less the gas fee and the network's fee. It works even
-    /// in a full pool.
+    /// A withdrawal of the two largest notes, minus the gas fee and the network's fee. It creates
+    /// no notes, so it works even in a full pool.
     Exit {
-        /// The address of a key.
+        /// The public address to pay, which must belong to a key and not to an object.
         payee: Address,
-        /// It is public.
+        /// The public memo of the payment.
         memo: String,
     },
 }
@@ -51,16 +58,16 @@ pub enum Order {
 /// A transfer without its proof.
 #[derive(Clone)]
 pub struct Draft {
-    /// Two notes do not cover the order, so this only merges them. Draft the order again when it
-    /// has run.
+    /// Whether this transfer only merges two notes, because they do not cover the order. If so,
+    /// draft the order again after the merge has run.
     pub is_merge: bool,
-    /// What the payee gets.
+    /// The amount that the payee receives.
     pub amount: Amount,
-    /// What it costs on top of that.
+    /// The fees that the payer pays in addition to `amount`.
     pub fees: Amount,
-    /// Its public side.
+    /// The public part of the transfer.
     pub spend: Spend,
-    /// The inputs of the circuit, **with the spending key**.
+    /// The inputs of the circuit. **They contain the spending key.**
     pub inputs: Inputs,
 }
 
@@ -68,13 +75,13 @@ pub struct Draft {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum DraftError {
-    /// The notes do not cover it.
+    /// The account's notes do not cover the amount and its fees.
     #[error(
         "this takes {need} with its fees, but the private notes cover only {have} after the fees \
          of merging them"
     )]
     Insufficient {
-        /// What the notes are worth, less the cost of merging them.
+        /// The value of the notes, minus the cost of merging them.
         have: Amount,
         /// The amount and its fees.
         need: Amount,
@@ -91,22 +98,24 @@ pub enum DraftError {
     /// The memo is too long.
     #[error("a memo has at most {MAX_MEMO_BYTES} bytes")]
     LongMemo,
-    /// The system has no random numbers.
+    /// The operating system could not supply random bytes.
     #[error("cannot get random bytes from the system: {0}")]
     Random(getrandom::Error),
 }
 
-/// Where the money of the spent notes goes. The rest is change.
+/// How a transfer uses the money of the notes that it spends. Any remainder becomes change.
 struct Plan {
-    /// The payee's note with its memo. Only an exit has none, and then no change either.
+    /// The address, amount and memo of the payee's note. It is `None` only for `Order::Exit`, which
+    /// creates no change note either.
     payment: Option<(PrivateAddress, Amount, Attachment)>,
     withdrawal: Option<Withdrawal>,
     fees: Amount,
 }
 
 impl Draft {
-    /// The next transfer for an order. `account` is what [`Log::scan`] finds for this key. The
-    /// transfer expires two to three minutes after `time_ms`. Cost: builds the log's tree.
+    /// Drafts the next transfer for an order. `account` must be what [`Log::scan`] returns for this
+    /// key. The transfer expires two to three minutes after `time_ms`. Each call builds the whole
+    /// tree of notes from the log.
     ///
     /// # Errors
     /// [`DraftError`].
@@ -186,7 +195,8 @@ impl Order {
 }
 
 impl Plan {
-    /// The plan for an order, or for a merge that brings it closer, and its change.
+    /// Returns the plan for an order, and the amount of its change. If the two largest notes do not
+    /// cover the order but all notes together do, returns a plan that merges those two instead.
     fn choose(
         pool: &Pool,
         account: &Account,
@@ -237,6 +247,8 @@ impl Plan {
         sum([self.payment.map_or(Amount::ZERO, |(_, amount, _)| amount), self.withdrawn()])
     }
 
+    /// Creates and encrypts the payee's note and the change note. Returns `None` for an exit, which
+    /// creates no notes.
     fn outputs(
         &self,
         own: &PrivateAddress,
@@ -253,10 +265,11 @@ impl Plan {
     }
 }
 
-/// The payee's note and the change, in the clear and as they are sent.
+/// The payee's note and the change note, first in plaintext and then encrypted for sending.
 type NewNotes = ([Note; 2], [Output; 2]);
 
-/// Stands in for a missing note. Its nullifier looks like any other.
+/// Creates a note of amount 0, which fills in when the account has fewer than two notes. Observers
+/// cannot tell its nullifier from that of a real note.
 fn dummy(key: &ViewingKey) -> Result<OwnedNote, DraftError> {
     Ok(OwnedNote::new(&new_note(&key.address(), Amount::ZERO)?, key, 0))
 }

@@ -1,5 +1,7 @@
-//! Forges proofs under the development key, whose secrets are public. That is hundreds of times
-//! faster than proving, and works for no other key.
+//! Forges proofs of the shielded pool under the development key, whose secrets are public.
+//!
+//! Forging is hundreds of times faster than proving, which helps tests and benchmarks. It works for
+//! no other key.
 #![allow(clippy::arithmetic_side_effects, reason = "field elements and points have no overflow")]
 
 use crate::log::Log;
@@ -13,7 +15,8 @@ use smt_types::crypto::{Field, poseidon};
 use smt_zk::{Seeded, artefacts};
 use std::sync::LazyLock;
 
-/// A proof of any claim. With A = alpha and B = beta, C only has to cancel the public input.
+/// Forges a Groth16 proof for the public input `claim`. With A = alpha and B = beta, the pairing
+/// equation holds as soon as C cancels the term of the public input.
 #[must_use]
 pub fn proof_of(claim: Field) -> Vec<u8> {
     static KEY: LazyLock<VerifyingKey> = LazyLock::new(VerifyingKey::development);
@@ -24,8 +27,8 @@ pub fn proof_of(claim: Field) -> Vec<u8> {
     proof_bytes(&Proof { a: key.alpha_g1, b: key.beta_g2, c: c.into() })
 }
 
-/// A transfer whose proof holds, whether its notes exist or not. Numbers are reduced as a circuit
-/// would.
+/// Returns a transfer whose proof verifies, whether or not its notes exist. Numbers are reduced
+/// modulo the field's order, as a circuit would reduce them.
 #[must_use]
 pub fn forge(pool: &Pool, log: &Log, spend: Spend) -> Transfer {
     let field = |bytes: [u8; 32]| Field::from(Fr::from_be_bytes_mod_order(&bytes));

@@ -1,5 +1,7 @@
-//! The file of the proving key. A genesis names its hash, and the pool stores it in parts, so that
-//! it lasts as long as the money.
+//! The file that holds the shielded pool's proving key.
+//!
+//! The genesis names the file's hash. The pool stores the file itself, split into parts, so that
+//! the key stays available for as long as the money does.
 
 use crate::pool::program_hash;
 use crate::prover::{Prover, ProverError, VerifyingKey};
@@ -9,15 +11,15 @@ use smt_types::{Digest, Genesis, NetworkKind};
 use smt_verify::KeyError;
 use std::path::Path;
 
-/// Longest file of a proving key. A real one has 4.7 MB.
+/// The size limit for a proving key's file, in bytes. A real key has 4.7 MB.
 pub const KEY_FILE_BYTES_MAX: usize = 8 << 20;
 
-/// The bytes of such a file.
+/// The contents of a proving key's file.
 #[derive(Clone, Debug, Default)]
 pub struct KeyFile(pub Vec<u8>);
 
 impl KeyFile {
-    /// Reads a file without looking into it.
+    /// Reads a file without validating its contents.
     ///
     /// # Errors
     /// [`ProverError::KeyFile`] if it cannot be read, or is too long.
@@ -27,12 +29,13 @@ impl KeyFile {
         bytes.map(KeyFile).ok_or_else(|| ProverError::KeyFile(file.to_owned()))
     }
 
-    /// Its parts in their order.
+    /// Returns the parts in which the pool stores the file, in order.
     pub fn parts(&self) -> std::slice::Chunks<'_, u8> {
         self.0.chunks(KEY_PART_BYTES)
     }
 
-    /// For each part, the hash of it and all later ones. All zeros follow as the last hash.
+    /// Returns the hash chain over the parts. Element i is the hash of part i and all later parts,
+    /// and one extra element of all zeros ends the list.
     #[must_use]
     pub fn hashes(&self) -> Vec<[u8; 32]> {
         let (mut hashes, mut rest) = (vec![[0; 32]], [0; 32]);
@@ -43,18 +46,19 @@ impl KeyFile {
         hashes
     }
 
-    /// The hash that names the whole file.
+    /// Returns the hash that identifies the whole file.
     #[must_use]
     pub fn hash(&self) -> [u8; 32] {
         self.hashes().first().copied().unwrap_or_default()
     }
 }
 
-/// What a genesis says about a pool with the proving key in this file. Cost: makes a proof, to
-/// notice a wrong key before money depends on it.
+/// Returns the genesis entry for a pool with the proving key in `file`. This makes one proof, so
+/// that a wrong key is noticed before money depends on it.
 ///
 /// # Errors
-/// The file has no key for the pool's circuit, or the key is too weak for this kind of network.
+/// Fails if the file has no key for the pool's circuit, or if the key is too weak for this kind of
+/// network.
 pub fn name_pool(file: &Path, kind: NetworkKind) -> Result<NamedPool, ProverError> {
     let (proving_key, prover) = (Digest(KeyFile::read(file)?.hash()), Prover::open(file)?);
     prover.check()?;
@@ -64,8 +68,8 @@ pub fn name_pool(file: &Path, kind: NetworkKind) -> Result<NamedPool, ProverErro
     Ok(NamedPool { program: program_hash(), verifying_key, proving_key })
 }
 
-/// The terms of the pool of the network with this genesis and its hash. They have the development
-/// key if the genesis names no other.
+/// Returns the terms with which a network's pool is created. `hash` is the hash of `genesis`. If
+/// the genesis names no key for the pool, the terms contain the development key.
 #[must_use]
 pub fn terms(genesis: &Genesis, hash: &Digest) -> Terms {
     let (key, proving_key) = match &genesis.pool {

@@ -1,11 +1,13 @@
-//! The keys of a private account. Each follows from the one before it:
+//! The keys of a private account in the shielded pool, whose money is held in *notes*. Each key is
+//! derived from the one before it:
 //!
 //! ```text
 //! seed ─BLAKE3→ spending key ─Poseidon→ viewing key ─┬─Poseidon→ owner ─────────────────┬ private address
 //!                                                    └─BLAKE3→ X25519 secret → public key ┘
 //! ```
 //!
-//! So an address has one viewing key, and an auditor cannot be given another that hides spends.
+//! So an address has exactly one viewing key, and its owner cannot give an auditor a different key
+//! that hides spends.
 
 use ark_bn254::Fr;
 use ark_ff::PrimeField as _;
@@ -19,15 +21,16 @@ use smt_types::address::Hrp;
 use smt_types::crypto::{Field, poseidon};
 use zeroize::Zeroizing;
 
-/// What follows the network's prefix in the text of an address, and in that of a viewing key.
+/// The tags that follow the network's prefix in the text form of a private address and of a viewing
+/// key.
 const ADDRESS: &str = "z";
 const VIEWING: &str = "view";
 
-/// Spends notes.
+/// The secret key that can spend an account's notes.
 #[derive(Clone)]
 pub struct SpendingKey(Zeroizing<[u8; 32]>);
 
-/// Finds an account's notes and sees when they are spent. It cannot spend them.
+/// The key that finds an account's notes and detects when they are spent. It cannot spend them.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ViewingKey {
     pub(crate) element: Field,
@@ -35,37 +38,38 @@ pub struct ViewingKey {
     address: PrivateAddress,
 }
 
-/// What a payer needs to make a note for somebody. It never appears on the network.
+/// The address that a payer needs to create a note for an account. It never appears on the network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PrivateAddress {
     pub(crate) owner: Field,
     pub(crate) encryption: MontgomeryPoint,
 }
 
-/// Why a text is no private address or viewing key. It is not repeated, because it may be a secret.
+/// The reason why a text is not a private address or a viewing key. The error does not quote the
+/// text, because it may be a secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum KeyError {
-    /// It is something else.
+    /// The text does not begin with the expected prefix.
     #[error("it has to begin with \"smt{0}1\", \"smttest{0}1\" or \"smtdev{0}1\"")]
     Prefix(&'static str),
-    /// The checksum does not fit.
+    /// The checksum does not match.
     #[error("it is mistyped or incomplete")]
     Checksum,
-    /// No wallet makes these bytes.
+    /// The checksum matches, but the bytes are not a valid key.
     #[error("it does not contain a valid key")]
     Invalid,
 }
 
 impl SpendingKey {
-    /// Derives the key. The seed must not be that of a public account, or every application that
-    /// signs for it could spend the notes.
+    /// Derives the spending key from `seed`. Do not use the seed of a public account, because every
+    /// application that signs for that account could then spend the notes.
     #[must_use]
     pub fn from_seed(seed: &[u8; 32]) -> SpendingKey {
         SpendingKey(Zeroizing::new(*seed))
     }
 
-    /// Its viewing key.
+    /// Derives the account's viewing key.
     #[must_use]
     pub fn viewing_key(&self) -> ViewingKey {
         ViewingKey::new(poseidon(&[self.element()]))
@@ -96,9 +100,11 @@ impl ViewingKey {
         self.address
     }
 
-    /// The memo with which a payment of `payer` to a pool becomes a note of this account. Nobody
-    /// else can use it. Deposits with equal nonces are safe, but can be linked. `doublings` is that
-    /// of the [`Pool`](crate::Pool).
+    /// Returns the memo that turns a public payment from `payer` to the pool into a note of this
+    /// account. No other payer can use the memo.
+    ///
+    /// Deposits with the same `nonce` are safe, but observers can link them. `doublings` is the
+    /// field of that name in [`Pool`](crate::Pool), which sets the price of storage.
     #[must_use]
     pub fn deposit_memo(&self, payer: &Address, nonce: &[u8; 32], doublings: u8) -> String {
         let mut salt = [0; SALT_BYTES];
@@ -110,6 +116,8 @@ impl ViewingKey {
         Deposit { hidden_owner: *hidden_owner.as_bytes(), ..blank }.to_memo()
     }
 
+    /// Derives the random value that hides the owner of a deposit's note. The salt is in the pool's
+    /// log, so this key can find the note again.
     pub(crate) fn deposit_blinding(&self, salt: &[u8; SALT_BYTES]) -> Field {
         derive(
             "smt 2026-12-28 pool deposit blinding",
@@ -149,13 +157,14 @@ impl PrivateAddress {
         Ok((hrp, PrivateAddress::from_bytes(&bytes).ok_or(KeyError::Invalid)?))
     }
 
-    /// Whether a text is meant as a private address, even if it is mistyped.
+    /// Returns whether `text` begins like a private address, even if the rest is mistyped.
     #[must_use]
     pub fn has_prefix(text: &str) -> bool {
         network_of(text, ADDRESS).is_some()
     }
 
-    /// The owner, and the key that notes are encrypted to.
+    /// Returns the address as bytes: the `owner` element, followed by the X25519 key to which notes
+    /// are encrypted.
     #[must_use]
     pub fn to_bytes(&self) -> [u8; 64] {
         let mut bytes = [0; 64];
@@ -166,13 +175,14 @@ impl PrivateAddress {
     pub(crate) fn from_bytes(bytes: &[u8; 64]) -> Option<PrivateAddress> {
         let owner = Field::from_bytes(*bytes.first_chunk()?).ok()?;
         let encryption = MontgomeryPoint(*bytes.last_chunk()?);
-        // Everybody could read what is encrypted to a point of small order.
+        // Reject a point of small order, because anybody could decrypt a note that is encrypted to
+        // it.
         (!encryption.mul_clamped([0; 32]).is_identity())
             .then_some(PrivateAddress { owner, encryption })
     }
 }
 
-/// A uniform field element that follows from `material`.
+/// Derives a uniformly distributed field element from `material`. `context` separates the uses.
 pub(crate) fn derive(context: &str, material: &[u8]) -> Field {
     let mut wide = Zeroizing::new([0; 64]);
     blake3::Hasher::new_derive_key(context)

@@ -1,5 +1,8 @@
-//! Everything that has happened in a pool. A wallet fetches all of it, so that an endpoint cannot
-//! tell which entries matter to it.
+//! The shielded pool's log, which lists all deposits and transfers.
+//!
+//! A wallet fetches the whole log, so that an endpoint cannot tell which entries belong to the
+//! wallet. It checks the entries against the pool's *head*, a record in the pool's state that holds
+//! their number and their digest.
 
 use crate::account::Account;
 use crate::keys::ViewingKey;
@@ -9,42 +12,42 @@ use smt_pool_program::{Action, Entry, Head, Transfer};
 use smt_types::crypto::Field;
 use smt_types::{Amount, Seq};
 
-/// All entries up to a head. It is as trustworthy as that head.
+/// All entries up to a head. The log is as trustworthy as the head against which it was checked.
 #[derive(Clone, Debug)]
 pub struct Log(Vec<Entry>);
 
-/// Why entries are not those of a head.
+/// The reason why a list of entries does not match a head.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum LogError {
-    /// Some are missing.
+    /// There are fewer entries than the head counts.
     #[error("the pool has {want} entries, but only {got} were received")]
     Short {
-        /// How many were given.
+        /// The number of entries that were supplied.
         got: usize,
-        /// How many the head has.
+        /// The number of entries that the head counts.
         want: usize,
     },
-    /// Some are false.
+    /// The entries do not hash to the head's digest.
     #[error("the entries do not match the pool's signed state")]
     Digest,
 }
 
-/// What has become of a transfer.
+/// The status of a transfer, according to the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Status {
-    /// It has run. A withdrawal has the number of the pool's payment.
+    /// The transfer has run. For a withdrawal, this holds the seq of the pool's public payment.
     Done(Option<Seq>),
-    /// It has not run, but still can, even if it has been refused.
+    /// The transfer has not run yet, but still can, even if an attempt has been refused.
     Open,
-    /// Another transfer has spent one of its notes, so it never will.
+    /// Another transfer has spent one of this transfer's notes, so this transfer can never run.
     Superseded,
-    /// Its time has passed, so it never will.
+    /// The transfer has expired, so it can never run.
     Expired,
 }
 
 impl Log {
-    /// Checks the entries against the head. Any that are newer are dropped.
+    /// Verifies the entries against the head. Entries that are newer than the head are dropped.
     ///
     /// # Errors
     /// [`LogError`].
@@ -64,8 +67,11 @@ impl Log {
         &self.0
     }
 
-    /// What has become of a transfer. The shard's log must have reached `time_ms` in the state of
-    /// this log's head, or before.
+    /// Returns the status of a transfer.
+    ///
+    /// `time_ms` decides whether the transfer has expired. It must be a time that the shard's log
+    /// of operations had already reached when the pool had this head. With a later time, a transfer
+    /// that has run in between would be reported as expired.
     #[must_use]
     pub fn status(&self, Transfer { spend, .. }: &Transfer, time_ms: u64) -> Status {
         let decides = |entry: &Entry| match &entry.action {
@@ -73,7 +79,7 @@ impl Log {
             Action::Spend(other) => other
                 .nullifiers
                 .iter()
-                .any(|mark| spend.nullifiers.contains(mark))
+                .any(|nullifier| spend.nullifiers.contains(nullifier))
                 .then_some(Status::Superseded),
             Action::Deposit(..) => None,
         };
@@ -84,16 +90,18 @@ impl Log {
         })
     }
 
-    /// An account's notes and history. Cost: two X25519 multiplications for each transfer in the
-    /// pool.
+    /// Finds the notes and the history of the account with this viewing key. This costs two X25519
+    /// multiplications for each transfer in the pool.
     #[must_use]
     pub fn scan(&self, key: &ViewingKey) -> Account {
         Account::scan(&self.0, key)
     }
 
-    /// The tree of all notes, and the entry that has its root.
+    /// Builds the Merkle tree of all notes. Also returns the *anchor*, the index of the entry that
+    /// records this tree's root.
     pub(crate) fn tree(&self) -> (Tree, u32) {
-        // The program has hashed these numbers, so they are below the modulus.
+        // The pool's program has hashed these numbers as field elements, so they are below the
+        // modulus.
         let field = |bytes| Field::from_bytes(bytes).unwrap_or_default();
         let (mut leaves, mut anchor) = (Vec::new(), 0);
         for (entry, index) in self.0.iter().zip(0..) {

@@ -1,9 +1,13 @@
-//! Notes, and how they reach their owners.
+//! Notes, and their encryption to their owners.
 //!
-//! A ciphertext is a new X25519 public key, then amount, blinding and attachment under
-//! ChaCha20-Poly1305. The cipher's key is a hash of the shared secret and both public keys. It is
-//! used once, so the nonce is 0. Source: Zcash protocol specification, "In-band secret distribution
-//! (Sprout)".
+//! A note is an amount of money in the shielded pool. The pool's tree stores only the note's hash,
+//! in which a random *blinding* hides the owner. Spending a note publishes its *nullifier*. A
+//! transfer creates two notes: one for the payee, and the payer's *change*.
+//!
+//! A ciphertext consists of an ephemeral X25519 public key, followed by the amount, the blinding
+//! and the attachment under ChaCha20-Poly1305. The cipher's key is a hash of the shared secret and
+//! both public keys. Each key is used once, so the nonce is 0. Source: Zcash protocol
+//! specification, "In-band secret distribution (Sprout)".
 
 use crate::keys::{PrivateAddress, ViewingKey, derive};
 use chacha20poly1305::aead::Aead as _;
@@ -13,11 +17,11 @@ use smt_pool_program::Output;
 use smt_types::crypto::{Field, poseidon};
 use smt_types::{Amount, codec};
 
-/// Travels with a note. The payee's note has the memo, padded with zeros, and the payer's change
-/// has the payee's address.
+/// Extra bytes that are encrypted along with a note. For the payee's note they are the memo, padded
+/// with zeros. For the payer's change they are the payee's address.
 pub(crate) type Attachment = [u8; 64];
 
-/// Money in the pool.
+/// An amount of money in the pool, with its owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Note {
     pub(crate) owner: Field,
@@ -26,6 +30,8 @@ pub(crate) struct Note {
 }
 
 impl Note {
+    /// Returns the hash of the owner and the blinding, which can be published without revealing the
+    /// owner.
     pub(crate) fn hidden_owner(&self) -> Field {
         poseidon(&[self.owner, self.blinding])
     }
@@ -34,18 +40,21 @@ impl Note {
         leaf(self.hidden_owner(), self.amount)
     }
 
+    /// Returns the value that is published when this note is spent. `position` is the note's index
+    /// in the pool's tree.
     pub(crate) fn nullifier(&self, key: &ViewingKey, position: u64) -> Field {
         poseidon(&[key.element, self.hash(), Field::from_u64(position)])
     }
 
-    /// The payee's note in the transfer that has this note as its change. The payer's viewing key
-    /// can compute it again, and so check who was paid.
+    /// Derives the payee's note for a transfer whose change note is `self`. The payer's viewing key
+    /// can repeat this derivation later, and so verify who was paid.
     pub(crate) fn payment(&self, payee: &PrivateAddress, amount: Amount) -> Note {
         let blinding = derive("smt 2026-12-28 pool payment blinding", self.blinding.as_bytes());
         Note { owner: payee.owner, blinding, amount }
     }
 
-    /// `secret` has to be random, and new for each call.
+    /// Encrypts the note and its attachment to the address `to`. `secret` is the ephemeral secret
+    /// key, which must be random and new for each call.
     pub(crate) fn encrypt(
         &self,
         to: &PrivateAddress,
@@ -64,8 +73,8 @@ impl Note {
         }
     }
 
-    /// `None` if it is somebody else's, or if the payer has encrypted something other than the note
-    /// in the tree.
+    /// Decrypts an output of a transfer. Returns `None` if the note belongs to another account, or
+    /// if the plaintext does not match the note's hash in the tree.
     pub(crate) fn decrypt(output: &Output, key: &ViewingKey) -> Option<(Note, Attachment)> {
         let (ephemeral, sealed) = output.ciphertext.split_first_chunk()?;
         let (ephemeral, address) = (MontgomeryPoint(*ephemeral), key.address());
@@ -77,7 +86,7 @@ impl Note {
     }
 }
 
-/// The hash of a note.
+/// Returns the hash of a note, which is its leaf in the pool's tree.
 pub(crate) fn leaf(hidden_owner: Field, amount: Amount) -> Field {
     poseidon(&[hidden_owner, Field::from_u64(amount.0)])
 }

@@ -1,79 +1,83 @@
-//! The pool's program, as a client calls and reads it.
+//! What a client needs to create, call and read the shielded pool's object: its program, its method
+//! numbers and its fees.
 
 use smt_pool_program::{FIRST_BYTES, STORED_PART_BYTES, Terms, gas_fee};
 use smt_types::limits::UNIT_BYTES;
 use smt_types::{Address, Amount, Digest, Domain, hash};
 
-/// The module, as `scripts/generate pool --write` has compiled it.
+/// The pool's WebAssembly module, as compiled by `scripts/generate pool --write`.
 pub const PROGRAM: &[u8] = include_bytes!("../built/pool.wasm");
 
 /// The key of the [`Head`](crate::Head) in the object's state.
 pub const HEAD_KEY: &[u8] = b"head\0";
 
-/// The getter that returns that head.
+/// The number of the getter that returns the pool's head.
 pub const HEAD: u32 = 2;
 
-/// The getter that returns a page of the log, from the entry with a given index on.
+/// The number of the getter that returns a page of the log, starting at a given index.
 pub const ENTRIES: u32 = 3;
 
-/// The mutator that takes a [`Transfer`](crate::Transfer).
+/// The number of the mutator that executes a [`Transfer`](crate::Transfer).
 pub const TRANSFER: u32 = 5;
 
-/// Enough fuel for it.
+/// A fuel limit that is enough for one transfer.
 pub const TRANSFER_FUEL: u64 = 10_000_000;
 
-/// The mutator that takes a part of the [`KeyFile`](crate::KeyFile), and the hash of the later
-/// parts.
+/// The number of the mutator that stores one part of the [`KeyFile`](crate::KeyFile). It takes the
+/// part and the hash of all later parts.
 pub const ADD_KEY_PART: u32 = 8;
 
-/// The getter that returns the part with a given number.
+/// The number of the getter that returns one part of the proving key's file, by index.
 pub const KEY_PART: u32 = 9;
 
-/// The gas that a new pool gets. Guests can use half of it. That pays for storing the proving key,
-/// and for the transfers that come before the pool's first purchase has arrived.
+/// The gas with which a new pool starts. The pool's callers are all guests, and guests can use half
+/// of this gas. That half pays for storing the proving key. It also pays for transfers until the
+/// first gas that the pool buys has arrived.
 pub const FIRST_GAS: u64 = 3_000_000_000;
 
-/// The gas a second that a pool spends on its callers, who are all guests. Nobody can raise it
-/// later, so it is ten times a public shard's default budget.
+/// The gas per second that a pool spends on its callers, who are all guests. Nobody can raise this
+/// rate later, so it is ten times the default budget of a public shard.
 pub const GUESTS_RATE: u64 = 1_000_000_000;
 
-/// The units that a new pool has for entries. They last while its purchases are under way.
+/// The units of storage that a new pool has for log entries. The pool buys more storage later, and
+/// these units cover the time until its first purchase arrives.
 const SPARE_UNITS: u64 = 16;
 
 /// A pool on a network.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pool {
-    /// The object.
+    /// The address of the pool's object.
     pub address: Address,
-    /// What it was created with.
+    /// The terms with which the pool was created.
     pub terms: Terms,
     /// The network's fee for a payment.
     pub fee: Amount,
-    /// New entries pay for storage at a price that has doubled so often.
+    /// How many times the price of storage has doubled for new log entries.
     pub doublings: u8,
 }
 
 impl Pool {
-    /// What each deposit, and each transfer that makes notes, pays for the pool's storage.
+    /// Returns the fee for the pool's storage, which each deposit and each transfer that creates
+    /// notes pays.
     #[must_use]
     pub fn storage_fee(&self) -> Amount {
         Amount(self.terms.storage_fee(self.doublings, self.fee.0))
     }
 
-    /// What each transfer and each exit pays for the pool's gas.
+    /// Returns the fee for the pool's gas, which each transfer and each exit pays.
     #[must_use]
     pub fn gas_fee(&self) -> Amount {
         Amount(gas_fee(self.fee.0))
     }
 
-    /// What a transfer that makes notes pays for storage and gas. A withdrawal also pays the
-    /// network's fee.
+    /// Returns the storage fee plus the gas fee, which is what a transfer that creates notes costs.
+    /// A withdrawal also pays the network's fee.
     #[must_use]
     pub fn transfer_fee(&self) -> Amount {
         Amount(self.storage_fee().0.saturating_add(self.gas_fee().0))
     }
 
-    /// A smaller deposit goes back to its payer.
+    /// Returns the minimum deposit. The pool refunds a smaller one to its payer.
     #[must_use]
     pub fn least_deposit(&self) -> Amount {
         Amount(self.terms.least_deposit(self.doublings, self.fee.0))
@@ -86,7 +90,7 @@ pub fn program_hash() -> Digest {
     hash::hash(Domain::Program, PROGRAM)
 }
 
-/// The units of storage that a new pool needs, if its proving key has so many parts.
+/// Returns the units of storage that a new pool needs if its proving key has `key_parts` parts.
 #[must_use]
 pub fn first_units(key_parts: usize) -> u32 {
     let bytes = STORED_PART_BYTES.saturating_mul(key_parts as u64).saturating_add(FIRST_BYTES);

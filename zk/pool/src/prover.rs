@@ -1,5 +1,8 @@
-//! The circuit, its keys, and proofs. The constraints are built in, so a wallet needs neither
-//! circom nor Node.
+//! Proves transfers in the shielded pool, and handles the keys of their circuit.
+//!
+//! The constraints are built into this crate, so a wallet needs neither circom nor Node. A key is
+//! one of three kinds: the *development key*, whose secrets are public; a *solo* key, which one
+//! person has made; or the result of a ceremony.
 
 use crate::draft::Draft;
 use ark_bn254::Bn254;
@@ -16,13 +19,15 @@ use std::path::{Path, PathBuf};
 /// The circuit's name for `scripts/generate circuits` and `smt-node zk`.
 pub const CIRCUIT: &str = "transfer-16";
 
-/// How many inputs it has: two paths with four for each level, and twelve others.
+/// The number of the circuit's inputs: two Merkle paths with four inputs per level, and twelve
+/// others.
 const INPUTS: usize = 2 * 4 * DEPTH + 12;
 
 /// Proves transfers.
 pub struct Prover(smt_zk::Prover);
 
-/// What a pool checks proofs with. Whoever knows the secrets behind it can empty the pool.
+/// The key with which a pool verifies proofs. Anybody who knows the secrets of its setup can empty
+/// the pool.
 #[derive(Clone, Debug, PartialEq)]
 pub struct VerifyingKey {
     pub(crate) points: ark_groth16::VerifyingKey<Bn254>,
@@ -31,7 +36,7 @@ pub struct VerifyingKey {
 
 impl Eq for VerifyingKey {}
 
-/// Why there is no key or no proof.
+/// The reason why a key cannot be loaded or made, or a proof cannot be made.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ProverError {
@@ -41,7 +46,7 @@ pub enum ProverError {
     /// A verifying key is malformed, or lets anybody forge proofs.
     #[error("the pool's verifying key is refused: {0}")]
     Key(#[from] KeyError),
-    /// A key that too few people have made for this kind of network.
+    /// The key's setup had too few participants for this kind of network.
     #[error("the pool's key is {0}, so this kind of network refuses it")]
     WeakKey(&'static str),
     /// A new key could not be made or written.
@@ -50,14 +55,14 @@ pub enum ProverError {
     /// The prover has failed.
     #[error(transparent)]
     Prove(#[from] smt_zk::ProveError),
-    /// The proving key makes false proofs.
+    /// The proving key has produced a proof that does not verify.
     #[error("the proving key is not that of the pool's circuit, or has been tampered with")]
     FalseProof,
 }
 
 impl Prover {
-    /// With the development key, under which **anybody can forge proofs**. Deriving it takes about
-    /// as long as two proofs.
+    /// Creates a prover with the development key, under which **anybody can forge proofs**.
+    /// Deriving the key takes about as long as two proofs.
     ///
     /// # Errors
     /// [`ProverError::Prove`].
@@ -66,10 +71,10 @@ impl Prover {
         Prover::new(artefacts::insecure_key(&r1cs)?, r1cs)
     }
 
-    /// With the key in a file of `smt-node zk import` or [`Prover::solo`].
+    /// Creates a prover from a key file that `smt-node zk import` or [`Prover::solo`] has written.
     ///
     /// # Errors
-    /// [`ProverError`] unless it is a sound key of this circuit's size.
+    /// [`ProverError`] unless the file holds a sound key of this circuit's size.
     pub fn open(file: &Path) -> Result<Prover, ProverError> {
         Prover::new(
             artefacts::read_key(file).ok_or_else(|| ProverError::KeyFile(file.to_owned()))?,
@@ -77,8 +82,8 @@ impl Prover {
         )
     }
 
-    /// Makes a key without a ceremony, for a test network, and writes it into a folder. Also
-    /// returns the file.
+    /// Generates a key for a test network without a ceremony, and writes it into `folder`. Returns
+    /// a prover with that key, and the path of the key's file.
     ///
     /// # Errors
     /// [`ProverError::Setup`].
@@ -103,16 +108,17 @@ impl Prover {
         VerifyingKey::new(self.0.verifying_key().clone())
     }
 
-    /// Proves a draft.
+    /// Makes the proof for a draft, and returns the complete transfer.
     ///
     /// # Errors
-    /// [`ProverError::FalseProof`], or no random numbers.
+    /// [`ProverError::FalseProof`] if the proof does not verify. Also fails if the system supplies
+    /// no random numbers.
     pub fn prove(&self, draft: &Draft) -> Result<Transfer, ProverError> {
         Ok(Transfer { spend: draft.spend.clone(), proof: self.proof(&draft.inputs)? })
     }
 
-    /// Proves a transfer of nothing, to notice a wrong key before money depends on it. Only a
-    /// ceremony's transcript vouches for every point.
+    /// Makes a proof with all inputs zero, so that a wrong key is noticed before money depends on
+    /// it. This does not check every point of the key; only verifying a ceremony's transcript does.
     ///
     /// # Errors
     /// As [`Prover::prove`].
@@ -122,7 +128,8 @@ impl Prover {
 
     fn proof(&self, inputs: &Inputs) -> Result<Vec<u8>, ProverError> {
         let (proof, claim) = self.0.prove(inputs)?;
-        // A false proof from a manipulated key could carry the secrets, so it must not leave.
+        // An invalid proof from a manipulated key could leak the secret inputs, so never return
+        // one.
         if !self.0.verifier().verify(&compressed(&proof), &claim) {
             return Err(ProverError::FalseProof);
         }
@@ -138,7 +145,7 @@ impl VerifyingKey {
         VerifyingKey { points, bytes }
     }
 
-    /// That of [`Prover::development`].
+    /// Returns the verifying key of [`Prover::development`].
     #[must_use]
     pub fn development() -> VerifyingKey {
         let points = ark_groth16::VerifyingKey::deserialize_compressed(
@@ -147,7 +154,7 @@ impl VerifyingKey {
         VerifyingKey::new(points.expect("a test reads the built-in key"))
     }
 
-    /// Reads the key of a pool's [`Terms`](crate::Terms).
+    /// Decodes and validates the verifying key in a pool's [`Terms`](crate::Terms).
     ///
     /// # Errors
     /// [`ProverError::Key`].
@@ -165,26 +172,27 @@ impl VerifyingKey {
         Ok(VerifyingKey::new(points))
     }
 
-    /// As the host function `groth16_verify` takes it.
+    /// Returns the key in the encoding that the host function `groth16_verify` takes.
     #[must_use]
     pub fn as_bytes(&self) -> &[u8] {
         &self.bytes
     }
 
-    /// Whether everybody knows its secrets.
+    /// Returns whether this is a development key, whose secrets are public.
     #[must_use]
     pub fn is_insecure(&self) -> bool {
         ceremony::is_insecure(&self.points)
     }
 
-    /// Whether [`Prover::solo`] has made it. Only its transcript shows that any other key is from a
-    /// ceremony.
+    /// Returns whether [`Prover::solo`] has made this key. `false` does not prove that the key
+    /// comes from a ceremony; only the ceremony's transcript can show that.
     #[must_use]
     pub fn is_solo(&self) -> bool {
         solo::is_marked(&self.points)
     }
 
-    /// Who could empty a pool with this key, in words that continue "the key is".
+    /// Describes who could empty a pool with this key. The text completes the sentence "the key is
+    /// …".
     #[must_use]
     pub fn trust(&self) -> &'static str {
         match (self.is_insecure(), self.is_solo()) {
@@ -194,8 +202,8 @@ impl VerifyingKey {
         }
     }
 
-    /// Refuses the development key outside development networks, and one person's key on a network
-    /// of value.
+    /// Refuses the development key outside development networks, and a solo key on a network whose
+    /// money has value.
     ///
     /// # Errors
     /// [`ProverError::WeakKey`].
@@ -209,7 +217,7 @@ impl VerifyingKey {
     }
 }
 
-/// The compiled circuit.
+/// Unpacks the built-in constraints of the transfer circuit.
 #[must_use]
 pub fn constraints() -> R1cs {
     let (mut packed, mut bytes) =

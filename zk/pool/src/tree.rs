@@ -1,13 +1,15 @@
-//! The whole tree of notes, of which the program keeps only the right edge. Asking an endpoint for
-//! a path would reveal the note.
+//! The ternary Merkle tree of all notes in the shielded pool.
+//!
+//! The pool's program keeps only the tree's right edge. A wallet builds the whole tree itself,
+//! because asking an endpoint for a path would reveal which note it is about to spend.
 
 use smt_pool_program::DEPTH;
 use smt_types::crypto::{Field, poseidon};
 
-/// The nodes of each level, from the leaves to the root. Those that are missing are 0.
+/// The nodes of each level, from the leaves to the root. A missing node counts as 0.
 pub(crate) struct Tree(Vec<Vec<Field>>);
 
-/// The inputs of the circuit's `TernaryPath`, for one path after another.
+/// The inputs of the circuit's `TernaryPath` template for several paths, concatenated.
 #[derive(Default)]
 pub(crate) struct Paths {
     pub(crate) trits: Vec<Field>,
@@ -15,7 +17,7 @@ pub(crate) struct Paths {
 }
 
 impl Tree {
-    /// Cost: a hash for every two leaves.
+    /// Builds the tree over `leaves`. This costs about one hash for every two leaves.
     pub(crate) fn new(leaves: Vec<Field>) -> Tree {
         let above = |level: &Vec<Field>| {
             Some(level.chunks(3).map(|children| poseidon(&padded(children))).collect())
@@ -27,6 +29,7 @@ impl Tree {
         self.0.last().and_then(|level| level.first()).copied().unwrap_or_default()
     }
 
+    /// Returns the Merkle paths of the two notes that a transfer spends, as inputs of the circuit.
     pub(crate) fn paths(&self, positions: [u64; 2]) -> Paths {
         let mut paths = Paths::default();
         for position in positions {

@@ -1,4 +1,18 @@
-//! The one equation that closes all relations: multipliers, quotient and carries.
+//! Computes the hints for the *closing equation*, with which a circuit checks many congruences mod
+//! p at once. Here p is the modulus of BN254's base field.
+//!
+//! A *relation* is an integer polynomial R(Y) for which the prover claims that R(2^32) = 0 mod p.
+//! Relations are grouped in *blocks* of 36. Random *multipliers* are drawn from the Fiat-Shamir
+//! transcript: mu_a for block a, and nu_b for position b in a block. The prover then supplies a
+//! *quotient* k and a polynomial C of *carries* such that
+//!
+//! ```text
+//! sum_a mu_a(Y) sum_b nu_b(Y) R_ab(Y) = k(Y) p(Y) + (Y - 2^32) C(Y)
+//! ```
+//!
+//! The circuit compares both sides at a random point y. The *weight* of the relations bounds their
+//! coefficients, so that nothing wraps around in the circuit's field. `closing.circom` has the
+//! soundness argument.
 
 use super::{Polynomial, Ring as _, Transcript, Weight, Word};
 use crate::Inputs;
@@ -7,28 +21,29 @@ use ark_ff::{BigInt as Limbs, PrimeField as _};
 use num_bigint::{BigInt, BigUint, Sign};
 use smt_types::crypto::Field;
 
-/// Relations a block.
+/// The number of relations in a block.
 const BLOCK: usize = 36;
 const LIMBS_K: usize = 16;
 const CARRIES: usize = 36;
 
-/// The hints of `Closing`, plus their offsets.
+/// The hints for the template `Closing`. `k` and `c` include offsets that make them non-negative.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Closing {
-    /// The quotient by p plus 2^1020, lowest limb first.
+    /// The quotient k plus 2^1020, in 64-bit limbs, lowest first.
     pub k: [u64; LIMBS_K],
     /// The coefficients of C, each plus 2^([`carry_bits`] - 1).
     pub c: Vec<Fr>,
-    /// Where the equation is checked: the transcript's.
+    /// The point at which the equation is checked, drawn from the transcript.
     pub y: Fr,
 }
 
-/// Some relation is not 0 mod p, so the equation has no solution.
+/// The error returned if some relation is not 0 mod p, so that the closing equation has no
+/// solution.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("a relation does not hold")]
 pub struct Open {
-    /// A solution up to a remainder, for tests: every hint is in range, and the equation alone
-    /// stands against it.
+    /// Hints that solve the equation up to a remainder, for tests. They pass every range check, so
+    /// only the equation itself rejects them.
     pub nearest: Closing,
 }
 
@@ -36,8 +51,8 @@ fn modulus() -> BigInt {
     BigUint::from(Fq::MODULUS).into()
 }
 
-/// Multipliers out of the numbers of squeezed elements: 8 coefficients of 15 bits, two multipliers
-/// a number.
+/// Builds `count` multipliers from numbers that were drawn from the transcript. A multiplier is a
+/// polynomial with 8 coefficients of 15 bits, and each number yields two of them.
 pub(super) fn multipliers(numbers: &[Limbs<4>], count: usize) -> Vec<Polynomial> {
     let halves = numbers.iter().flat_map(|number| {
         let bits = BigUint::from(*number);
@@ -49,11 +64,13 @@ pub(super) fn multipliers(numbers: &[Limbs<4>], count: usize) -> Vec<Polynomial>
     halves.take(count).collect()
 }
 
-/// Bits that a coefficient of C takes for relations of this weight, its offset included; the
-/// circuit computes the same.
+/// Returns the number of bits that a coefficient of C needs, for relations of this total weight.
+/// This includes the offset that makes the coefficient non-negative. The circuit computes the same
+/// number.
 ///
 /// # Panics
-/// Where the circuit's assertions fail: weights too large for the field.
+/// If the weight is so large that coefficients could wrap around in the field. The circuit asserts
+/// the same.
 #[must_use]
 pub fn carry_bits(weight: Weight) -> u32 {
     let most = Polynomial::word(
@@ -81,22 +98,23 @@ pub fn carry_bits(weight: Weight) -> u32 {
     bits
 }
 
-/// Relations that one equation closes, and the transcript that has absorbed all that they are
-/// about.
+/// The relations that one closing equation checks, with the transcript that has absorbed all the
+/// values in them.
 #[derive(Clone, Debug)]
 pub struct Equation {
-    /// Before anything is drawn for the equation.
+    /// The transcript in its state before the multipliers are drawn.
     pub transcript: Transcript,
-    /// Each is to be 0 mod p.
+    /// The relations, each of which must be 0 mod p at Y = 2^32.
     pub relations: Vec<Polynomial>,
-    /// A last block of relations that have their random factors already: their sum.
+    /// An optional last block, given as one sum because its relations already have random factors
+    /// of their own.
     pub last: Option<Polynomial>,
-    /// What all of them weigh.
+    /// The total weight of all relations.
     pub weight: Weight,
 }
 
 impl Equation {
-    /// Draws the elements that the multipliers are made of, as the numbers that their bits spell.
+    /// Draws from the transcript the numbers from which the multipliers are built.
     pub fn draw(&mut self) -> Vec<Limbs<4>> {
         let count = self.blocks() + BLOCK;
         self.transcript.squeeze(count.div_ceil(2)).into_iter().map(Fr::into_bigint).collect()
@@ -106,16 +124,17 @@ impl Equation {
         self.relations.len().div_ceil(BLOCK) + usize::from(self.last.is_some())
     }
 
-    /// The hints.
+    /// Draws the multipliers, and computes the hints that solve the equation.
     ///
     /// # Errors
-    /// [`Open`] if a relation is not 0 mod p (but for a chance of 2^-119).
+    /// [`Open`] if a relation is not 0 mod p. Such a relation goes unnoticed with probability
+    /// 2^-119.
     pub fn close(mut self) -> Result<Closing, Box<Open>> {
         let drawn = self.draw();
         self.close_with(&drawn)
     }
 
-    /// The left side of the equation for multipliers out of these numbers.
+    /// Returns the left side of the equation, with multipliers built from the numbers in `drawn`.
     #[must_use]
     pub fn left(&self, drawn: &[Limbs<4>]) -> Polynomial {
         let blocks = self.blocks();
@@ -132,14 +151,15 @@ impl Equation {
         left
     }
 
-    /// The hints for multipliers out of these numbers, whether they are what was drawn or not. The
-    /// transcript is where [`draw`](Equation::draw) leaves it.
+    /// Computes the hints for multipliers built from `drawn`, which tests may choose freely.
+    /// [`draw`](Equation::draw) must already have been called, because y is drawn from the state in
+    /// which it leaves the transcript.
     ///
     /// # Errors
-    /// As of [`close`](Equation::close).
+    /// As for [`close`](Equation::close).
     ///
     /// # Panics
-    /// Where limbs outside their ranges make a hint too large.
+    /// If limbs outside their ranges make a hint too large.
     pub fn close_with(&self, drawn: &[Limbs<4>]) -> Result<Closing, Box<Open>> {
         let left = self.left(drawn);
         let (p, base) = (modulus(), BigInt::from(1u64 << 32));
@@ -165,8 +185,8 @@ impl Equation {
         }
         quotient[30] -= BigInt::from(1u64 << 60);
 
-        // Without the rest, in digits of 32 bits, the difference is 0 at 2^32, and the division
-        // comes out even.
+        // Subtract k p and the remainder, in digits of 32 bits. The difference is then 0 at Y =
+        // 2^32, so it divides exactly by Y - 2^32.
         let modulus = Polynomial::word(&Word::new(Fq::MODULUS.0).unwrap_or_else(|| unreachable!()));
         let mut difference = left - Polynomial(quotient) * modulus;
         difference.0.resize(CARRIES + 1, BigInt::ZERO);
@@ -195,7 +215,7 @@ impl Equation {
 }
 
 impl Closing {
-    /// A circuit's inputs with these hints after all others.
+    /// Appends these hints to a circuit's other inputs.
     #[must_use]
     pub fn after(&self, mut inputs: Inputs) -> Inputs {
         let k = self.k.iter().map(|limb| Field::from_u64(*limb)).collect();
@@ -204,7 +224,7 @@ impl Closing {
         inputs
     }
 
-    /// Absorbs the hints and squeezes y.
+    /// Absorbs the hints k and C into the transcript, and draws the point y.
     pub fn point(transcript: &mut Transcript, k: &[u64; LIMBS_K], c: &[Fr]) -> Fr {
         let packs = k.chunks(3).map(|limbs| Fr::from(BigUint::from_slice(&halves(limbs))));
         let section: Vec<Fr> = packs.chain(c.iter().copied()).collect();
@@ -213,7 +233,7 @@ impl Closing {
     }
 }
 
-/// 64-bit limbs as the 32-bit ones that `BigUint` takes.
+/// Splits 64-bit limbs into the 32-bit limbs that `BigUint` takes.
 fn halves(limbs: &[u64]) -> Vec<u32> {
     limbs
         .iter()

@@ -1,4 +1,14 @@
-//! vk_x = IC0 + h IC1 by a comb of signed bits; the circuit's head has the argument.
+//! Computes the hints with which a circuit evaluates vk_x = IC0 + h IC1. IC0 and IC1 are points of
+//! a Groth16 verifying key, and h is the public input.
+//!
+//! The circuit uses the comb method. It writes h as an odd number with *digits* of +1 or -1,
+//! arranged in 8 *teeth* of `columns` digits each. Two *tables* of 8 precomputed points each cover
+//! four teeth. For each column, the circuit doubles an accumulator and adds one entry of each
+//! table. The accumulator starts at a fixed point O, so the *last point*, IC0 - 2^columns O, is
+//! added at the end. The result is given as (U, V) = (-x / y, 1 / y).
+//!
+//! Coordinates and slopes are passed as *words*, integers that stand for elements of the base
+//! field. The header of `comb.circom` has the soundness argument.
 
 use super::relation::inputs;
 use super::{Claim, Closing, Ring, Transcript, Weight, Word};
@@ -10,24 +20,27 @@ use num_bigint::BigUint;
 use sha2::{Digest as _, Sha256};
 use smt_types::crypto::Field;
 
-/// What O is the hash of.
+/// The public string from whose hash the starting point O is derived.
 const ORIGIN: &[u8] = b"smt-node groth16 verifier comb origin ";
 
-/// The claim of `Comb(columns)` about one key and one public input.
+/// The statement that the template `Comb(columns)` checks, for one key and one public input. This
+/// file calls it the *claim*.
 #[derive(Clone, Debug)]
 pub struct Comb {
     columns: usize,
     /// The public input.
     pub h: Fr,
-    /// The digits: 1 for +1, 0 for -1, lowest first. Others are an attacker's.
+    /// The digits of h, lowest first, with 1 for +1 and 0 for -1. Only tests of attacks use other
+    /// values.
     pub bits: Vec<u8>,
-    /// 32 words of tables and 2 of the last point.
+    /// The key's words: 32 for the two tables, and 2 for the last point.
     pub key: Vec<Word>,
 }
 
-/// O: SHA-256 of a public string and a count of one byte, big endian mod p, as an abscissa; the
-/// first count that gives a point, and its even ordinate. Nobody knows its discrete logarithm to
-/// any base.
+/// Returns the accumulator's starting point O, whose discrete logarithm nobody knows to any base.
+///
+/// Its x is the SHA-256 hash of a public string and a one-byte counter, read as a big-endian number
+/// mod p. The first counter that gives a point on the curve is used, with the even y.
 pub fn comb_origin() -> G1Affine {
     let point = |count: u8| {
         let x = Fq::from_be_bytes_mod_order(
@@ -43,7 +56,8 @@ pub fn comb_origin() -> G1Affine {
 }
 
 impl Comb {
-    /// The words of a key: `ic` are IC0 and IC1. Infinity among them has none: `None`.
+    /// Computes the words of the two tables and the last point from `ic`, which holds IC0 and IC1.
+    /// Returns `None` if one of these points is infinity, which has no coordinates.
     #[must_use]
     pub fn key(columns: usize, ic: [G1Affine; 2]) -> Option<Vec<Word>> {
         let shift =
@@ -67,8 +81,8 @@ impl Comb {
         )
     }
 
-    /// For the number d = h mod r, odd and within 2^(8 columns); d is `negative` or not. `None` for
-    /// other numbers.
+    /// Creates the claim for h = `d`, or for h = -`d` if `negative`. Returns `None` unless `d` is
+    /// odd and below 2^(8 columns).
     #[must_use]
     pub fn new(columns: usize, key: &[Word], d: &BigUint, negative: bool) -> Option<Comb> {
         let all = (BigUint::from(1u8) << (8 * columns)) - 1u8;
@@ -81,7 +95,8 @@ impl Comb {
         Some(Comb { columns, h: if negative { -h } else { h }, bits, key: key.to_vec() })
     }
 
-    /// For any public input, with 32 columns.
+    /// Creates the claim with 32 columns, which fit any public input. An even h is made odd by
+    /// adding the group's order r.
     #[must_use]
     pub fn of(key: &[Word], h: Fr) -> Option<Comb> {
         let h = BigUint::from(h.into_bigint());
@@ -89,7 +104,8 @@ impl Comb {
         Comb::new(32, key, &d, false)
     }
 
-    /// For a public input: any with 32 columns, else odd and within 2^(8 columns).
+    /// Creates the claim for the public input `h`. With 32 columns any `h` fits. With fewer,
+    /// returns `None` unless `h` is odd and below 2^(8 columns).
     #[must_use]
     pub fn fitting(columns: usize, key: &[Word], h: Fr) -> Option<Comb> {
         if columns == 32 {
@@ -99,7 +115,7 @@ impl Comb {
         }
     }
 
-    /// What the transcript absorbs for the digits, 128 an element.
+    /// Packs the digits into field elements for the transcript, 128 digits per element.
     #[must_use]
     pub fn packs(&self) -> Vec<Fr> {
         let pack = |bits: &[u8]| {
@@ -108,8 +124,11 @@ impl Comb {
         self.bits.chunks(128).map(pack).collect()
     }
 
-    /// Per column, coordinates of the entries of both tables over a ring: `Select8`'s formula, of
-    /// which one term of 8 is left for digits that are ones.
+    /// Returns the coordinates of the entries that `column` selects from the two tables.
+    ///
+    /// This follows the template `Select8`, which multiplies each of a table's 8 entries by a
+    /// selector and adds the products. If the digits are valid, one selector is 1 and the others
+    /// are 0.
     fn entries<T: Ring>(&self, column: usize) -> [[T; 2]; 2] {
         [0, 1].map(|table| {
             let bit = |tooth: usize| {
@@ -139,21 +158,24 @@ impl Comb {
         })
     }
 
-    /// A point of the key over a ring: of a table, or the last one.
+    /// Returns the coordinates of one of the key's points. Indices 0 to 15 are the table entries,
+    /// and 16 is the last point.
     fn point<T: Ring>(&self, index: usize) -> [T; 2] {
         [0, 1].map(|i| T::word(&self.key[2 * index + i]))
     }
 
-    /// The words: slopes and sums, V and U. `None` where points of a sum are equal or opposite, or
-    /// vk_x is infinity.
+    /// Computes the hints: the slope and the result of each addition, followed by V and U. Returns
+    /// `None` if an addition has equal or opposite points, or if vk_x is infinity.
     #[must_use]
     pub fn words(&self) -> Option<Vec<Word>> {
         self.words_from(|_, slope| slope)
     }
 
-    /// The same with slopes of an attacker's choice, of which the rest follows: `choose` is given
-    /// the index of each word that is one, and the right one; none where two points of one abscissa
-    /// are added, and of equal points the relations leave it free. For tests.
+    /// Computes the hints like `words`, but lets a test choose the slopes as an attacker would. All
+    /// later words are computed from the chosen slopes.
+    ///
+    /// `choose` receives the index of the slope's word and the correct slope. The latter is `None`
+    /// if the two points have the same x. If the points are equal, the relations accept any slope.
     #[must_use]
     pub fn words_from(
         &self,
@@ -230,7 +252,9 @@ impl Claim for Comb {
         out
     }
 
-    /// Of honest digits, as the circuit counts.
+    /// Returns the weight of the relations, which bounds their coefficients. The circuit assumes
+    /// valid digits when it computes its bounds, so this uses valid digits too, even if a test has
+    /// set others.
     fn weight(&self, words: usize) -> Weight {
         let honest = Comb { bits: vec![1; self.bits.len()], ..self.clone() };
         let words = vec![Weight([0, 1, 0, 0]); words];

@@ -1,12 +1,14 @@
-//! Fp12 as the circuits have it: polynomials in w of degree below 12, modulo w^12 - 18 w^6 + 82,
-//! with u = w^6 - 9.
+//! The representation of Fp12 that the circuits use, and conversions from and to that of arkworks.
+//!
+//! An element is a polynomial in w of degree below 12, modulo M = w^12 - 18 w^6 + 82. The imaginary
+//! unit of Fp2 is u = w^6 - 9.
 
 use super::{Ring, Word};
 use ark_bn254::{Fq, Fq2, Fq6, Fq12};
 use ark_ff::{AdditiveGroup as _, Field as _};
 use std::ops::{Add, Mul, Sub};
 
-/// Coefficients, lowest first.
+/// Returns the coefficients of `f` as a polynomial in w, lowest first.
 #[must_use]
 pub(super) fn coefficients(f: &Fq12) -> [Fq; 12] {
     let [a, b] = [&f.c0, &f.c1];
@@ -16,7 +18,7 @@ pub(super) fn coefficients(f: &Fq12) -> [Fq; 12] {
     })
 }
 
-/// The element with these coefficients.
+/// Returns the element of Fp12 that has these coefficients as a polynomial in w.
 #[must_use]
 pub(super) fn element(coefficients: &[Fq; 12]) -> Fq12 {
     let part = |k: usize| {
@@ -25,7 +27,8 @@ pub(super) fn element(coefficients: &[Fq; 12]) -> Fq12 {
     Fq12::new(Fq6::new(part(0), part(2), part(4)), Fq6::new(part(1), part(3), part(5)))
 }
 
-/// A line with this slope and intercept at the point (U, V).
+/// Evaluates a line of the Miller loop, with slope l and intercept n, at a point of G1 that is
+/// given as (U, V) = (-x / y, 1 / y). The result is 1 + l U w + n V w^3.
 #[must_use]
 pub(super) fn line([l, n]: [Fq2; 2], [u, v]: [Fq; 2]) -> Fq12 {
     let mut out = Fq12::ONE;
@@ -36,8 +39,9 @@ pub(super) fn line([l, n]: [Fq2; 2], [u, v]: [Fq; 2]) -> Fq12 {
     out
 }
 
-/// Per image under p, p^2, p^3 and power w^j the factors of c[j] and of c[(j + 6) mod 12] in its
-/// coefficient.
+/// Returns the Frobenius maps x^p, x^(p^2) and x^(p^3) as linear maps on the coefficients c of x.
+/// For each map and each j, the result holds the factors of `c[j]` and of `c[(j + 6) mod 12]` in
+/// the image's coefficient of w^j.
 pub(super) fn images() -> [[[Fq; 2]; 12]; 3] {
     let image = |power: usize, k: usize| {
         let mut unit = [Fq::ZERO; 12];
@@ -51,28 +55,29 @@ pub(super) fn images() -> [[[Fq; 2]; 12]; 3] {
     })
 }
 
-/// A polynomial in w that is never reduced: the ring in which identities are made.
+/// A polynomial in w that is not reduced modulo M. The identities of the pairing equation are built
+/// in this ring, so that their quotient by M can be computed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Unreduced(Vec<Fq>);
 
 impl Unreduced {
-    /// w.
+    /// Returns the polynomial w.
     pub(super) fn w() -> Unreduced {
         Unreduced(vec![Fq::ZERO, Fq::ONE])
     }
 
-    /// A number.
+    /// Returns a constant polynomial.
     pub(super) fn constant(value: Fq) -> Unreduced {
         Unreduced(vec![value])
     }
 
-    /// Times a number.
+    /// Multiplies the polynomial by a constant.
     pub(super) fn times(mut self, factor: Fq) -> Unreduced {
         self.0.iter_mut().for_each(|value| *value *= factor);
         self
     }
 
-    /// The quotient by the modulus, and what is left.
+    /// Divides by M, and returns the quotient and the remainder.
     pub(super) fn divide(mut self) -> (Vec<Fq>, Vec<Fq>) {
         let mut quotient = vec![Fq::ZERO; self.0.len().saturating_sub(12)];
         for i in (12..self.0.len()).rev() {

@@ -1,26 +1,31 @@
-//! Points of G1 as (U, V) = (-x / y, 1 / y); infinity is (0, 0).
+//! The hints and relations with which a circuit checks that points are in G1.
+//!
+//! A point (x, y) is represented as (U, V) = (-x / y, 1 / y), and infinity as (0, 0). Each number
+//! is passed as a *word*, an integer that stands for an element of the base field.
 
 use super::{Claim, Ring, Word};
 use ark_bn254::{Fq, G1Affine};
 use ark_ec::AffineRepr as _;
 use ark_ff::Field as _;
 
-/// The claim of `G1Points(n)`: each four words are U, V, U^2, V^2 of a point of the curve or (0,
-/// 0).
+/// The statement that the template `G1Points(n)` checks. Each group of four words must be U, V, U^2
+/// and V^2, either for a point on the curve or for infinity.
 #[derive(Clone, Copy, Debug)]
 pub struct G1Points;
 
 impl G1Points {
-    /// The words of one point.
+    /// Returns the four words of a point.
     #[must_use]
     pub fn words(point: &G1Affine) -> [Word; 4] {
-        // No point of G1 has y = 0, as its order is a prime; infinity has no coordinates.
+        // No point of G1 has y = 0, because the group's order is an odd prime. So the defaults
+        // apply only to infinity, which has no coordinates.
         let v = point.y().and_then(|y| y.inverse()).unwrap_or_default();
         let u = -point.x().unwrap_or_default() * v;
         [u, v, u * u, v * v].map(Word::from)
     }
 
-    /// (U, V) with its squares as words, whatever it is.
+    /// Returns the words U, V, U^2 and V^2 without checking that they describe a point on the
+    /// curve.
     #[must_use]
     pub fn words_of(u: Fq, v: Fq) -> [Word; 4] {
         [u, v, u * u, v * v].map(Word::from)

@@ -1,9 +1,20 @@
-//! The pairing equation as polynomial identities; the circuit's head (`miller.circom`) has the
-//! argument.
+//! Groth16's pairing equation, written as polynomial identities that a circuit can check. The
+//! header of `miller.circom` has the soundness argument.
 //!
-//! The formulas are written once. Over Fp at a number z they give the values that are hints; over
-//! polynomials in Y the relations of these values; and at w itself, over polynomials in w, the
-//! identities whose quotient Q the prover commits.
+//! Fp12 is represented by polynomials in w modulo M = w^12 - 18 w^6 + 82. The product of the Miller
+//! loops is f = Miller(-A, B) Miller(vk_x, gamma) Miller(C, delta) T, where T = Miller(alpha,
+//! beta). Instead of the final exponentiation, the prover supplies c, its inverse c', and i in {0,
+//! 1, 2} such that f w^(2i) = c^e for a fixed exponent e.
+//!
+//! The prover also *commits* to the loop's value after every second step. Each committed value
+//! gives an *identity*, a polynomial that must be 0 modulo M. A random combination of all
+//! identities must equal Q M for a quotient Q, and the circuit checks this at a random point z.
+//!
+//! The formulas are written once and evaluated in three rings:
+//!
+//! - Over Fp at z, they give the intermediate values, which the prover supplies as hints.
+//! - Over integer polynomials in Y, they give the relations that define those values.
+//! - Over polynomials in w, with z = w, they give the identities from which Q is computed.
 
 use super::fp12::{self, Unreduced};
 use super::{Ring, TwistLines};
@@ -11,38 +22,41 @@ use ark_bn254::{Fq, Fq2, Fq12, G2Affine};
 use ark_ec::AffineRepr as _;
 use ark_ff::{AdditiveGroup as _, Field as _};
 
-/// Slopes and intercepts, in the loop's order.
+/// The slope and the intercept of each line of a Miller loop, in the loop's order.
 pub(super) type Lines = Vec<[Fq2; 2]>;
 
-/// What `MillerProduct` is about, over a ring.
+/// The inputs of the template `MillerProduct`, as elements of a ring.
 #[derive(Clone, Debug)]
 pub(super) struct Terms<T> {
-    /// No claim: the identity of the pairing equation is left out.
+    /// Whether there is no proof to verify, as in the base case of the recursion. The identity for
+    /// the pairing equation is then left out.
     pub(super) base: bool,
-    /// i = 1, i = 2: 0 or 1 where it is honest.
+    /// The flags for i = 1 and for i = 2. An honest prover sets each to 0 or 1.
     pub(super) factor: [i64; 2],
-    /// (U, V) of -A, vk_x, C.
+    /// The points -A, vk_x and C, each as (U, V) = (-x / y, 1 / y).
     pub(super) points: [[T; 2]; 3],
-    /// Four a line of B.
+    /// The lines of B's Miller loop, with four elements per line.
     pub(super) lines: Vec<T>,
-    /// T, then four a line of delta.
+    /// The 12 coefficients of T, followed by four elements for each line of delta.
     pub(super) key: Vec<T>,
-    /// c and c'.
+    /// The coefficients of c and of its inverse c'.
     pub(super) roots: [Vec<T>; 2],
-    /// 12 a committed value.
+    /// The committed values of the loop, with 12 coefficients each.
     pub(super) committed: Vec<T>,
-    /// Q.
+    /// The coefficients of the quotient Q.
     pub(super) quotient: Vec<T>,
 }
 
-/// The identities: each is 0, or all with their factors are Q M.
+/// The identities, evaluated at z. Their sum, weighted with the random factors, must equal
+/// `multiple`.
 pub(super) struct Identities<T> {
     pub(super) list: Vec<T>,
-    /// Q M.
+    /// The value of Q M at z.
     pub(super) multiple: T,
 }
 
-/// What is constant: gamma's lines, and images.
+/// The values that are the same for every key: the lines of gamma, and the coefficients of the
+/// Frobenius maps.
 pub(super) struct Constants {
     gamma: Lines,
     images: [[[Fq; 2]; 12]; 3],
@@ -66,8 +80,9 @@ fn value_at<T: Ring>(coefficients: &[T], powers: &[T]) -> T {
 }
 
 impl<T: Ring> Terms<T> {
-    /// Everything at z. `define` is given each value's definition, in the circuit's order, and
-    /// returns the value.
+    /// Evaluates all identities and Q M at `z`. `define` is called with each intermediate result,
+    /// in the circuit's order, and returns the value to continue with. This lets a caller record
+    /// the result as a hint, or replace it with a hint and record the relation between the two.
     pub(super) fn identities(
         &self,
         shape: &TwistLines,
@@ -174,8 +189,8 @@ impl<T: Ring> Terms<T> {
     }
 }
 
-/// Q for these random factors, and whether all identities hold. Where they do not, Q is what a
-/// division leaves.
+/// Computes the quotient Q for the random factors `rho`, and returns whether all identities hold.
+/// If they do not, Q is the quotient of a division with a remainder.
 pub(super) fn quotient(
     terms: &Terms<Fq>,
     shape: &TwistLines,
@@ -202,9 +217,11 @@ pub(super) fn quotient(
     (quotient, rest.iter().all(|value| *value == Fq::ZERO))
 }
 
-/// The loop over three pairs of a point and lines. Starts at c' and takes c' or c at each digit;
-/// gives the value after every second step, the last one without the lines that follow, and the
-/// whole product.
+/// Runs the Miller loop over `pairs`, each a point of G1 with the lines of a point of G2. The loop
+/// starts at c', and multiplies by c' at each digit 1 and by c at each digit -1.
+///
+/// Returns the values to commit and the complete product. A value is committed after every second
+/// step, and after the last step but before the lines that follow it.
 pub(super) fn values(
     shape: &TwistLines,
     pairs: &[([Fq; 2], &Lines)],
@@ -213,7 +230,7 @@ pub(super) fn values(
     let mut now = inverse;
     let mut line = 0;
     let mut out = Vec::new();
-    let take = |now: &mut Fq12, line: &mut usize| {
+    let multiply_by_lines = |now: &mut Fq12, line: &mut usize| {
         for (point, lines) in pairs {
             *now *= fp12::line(lines[*line], *point);
         }
@@ -221,9 +238,9 @@ pub(super) fn values(
     };
     for (step, digit) in shape.digits().iter().enumerate() {
         now.square_in_place();
-        take(&mut now, &mut line);
+        multiply_by_lines(&mut now, &mut line);
         if *digit != 0 {
-            take(&mut now, &mut line);
+            multiply_by_lines(&mut now, &mut line);
             now *= if *digit == 1 { inverse } else { c };
         }
         if step % 2 == 1 || step + 1 == shape.digits().len() {
@@ -231,7 +248,7 @@ pub(super) fn values(
         }
     }
     while line < shape.count() {
-        take(&mut now, &mut line);
+        multiply_by_lines(&mut now, &mut line);
     }
     (out, now)
 }

@@ -1,4 +1,9 @@
-//! Relations between words, written once for every ring they are evaluated in.
+//! The trait for claims that a circuit checks about elements of BN254's base field Fp.
+//!
+//! A *word* is an integer that stands for an element of Fp. A *relation* is a formula in words that
+//! must be 0 mod p. Relations are written once, for every ring in which they are evaluated. The
+//! circuit checks all of them with one *closing equation*, whose random factors come from a
+//! Fiat-Shamir transcript.
 
 use super::{Closing, Equation, Open, Polynomial, Ring, Transcript, Weight, Word};
 use crate::Inputs;
@@ -6,53 +11,54 @@ use ark_bn254::Fq;
 use smt_types::crypto::Field;
 use std::ops::Add;
 
-/// Something said about words by relations that are all 0 mod p.
+/// A statement about a list of words, expressed as relations that must all be 0 mod p.
 pub trait Claim {
-    /// How its transcript starts.
+    /// The domain tag with which the claim's transcript starts.
     const TAG: u64;
-    /// The relations, in the circuit's order.
+    /// Evaluates the relations for `words`, in the circuit's order.
     fn relations<T: Ring>(&self, words: &[T]) -> Vec<T>;
 
-    /// Whether the relations hold.
+    /// Returns whether all relations are 0 mod p for `words`.
     fn holds(&self, words: &[Word]) -> bool {
         let values: Vec<Fq> = words.iter().map(Word::value).collect();
         self.relations(&values).iter().all(|value| *value == Fq::from(0u8))
     }
 
-    /// What the relations weigh in all.
+    /// Returns the total weight of the relations for this number of words. The weight bounds the
+    /// coefficients in the closing equation.
     fn weight(&self, words: usize) -> Weight {
         let words = vec![Weight([0, 1, 0, 0]); words];
         self.relations(&words).into_iter().fold(Weight::default(), Weight::add)
     }
 
-    /// The transcript that has absorbed everything that the relations are about.
+    /// Returns a transcript that has absorbed every value on which the relations depend.
     fn transcript(&self, words: &[Word]) -> Transcript {
         let mut transcript = Transcript::new(Self::TAG);
         transcript.absorb(&Word::elements(words));
         transcript
     }
 
-    /// The circuit's inputs.
+    /// Returns the circuit's inputs for these words and the hints of their closing equation.
     fn inputs(&self, words: &[Word], closing: &Closing) -> Inputs {
         inputs(words, closing)
     }
 
-    /// The hints that close the claim.
+    /// Computes the hints that solve the claim's closing equation.
     ///
     /// # Errors
-    /// [`Open`] where the claim is false; it holds what comes nearest.
+    /// [`Open`] if the claim is false. The error holds the hints that come nearest to a solution.
     fn close(&self, words: &[Word]) -> Result<Closing, Box<Open>> {
         self.equation(words, &words.iter().map(Polynomial::word).collect::<Vec<_>>()).close()
     }
 
-    /// What closes the claim. `terms`: the words' polynomials.
+    /// Builds the claim's closing equation. `terms` holds the words as polynomials in their limbs.
     fn equation(&self, words: &[Word], terms: &[Polynomial]) -> Equation {
         let (transcript, weight) = (self.transcript(words), self.weight(words.len()));
         Equation { transcript, relations: self.relations(terms), last: None, weight }
     }
 }
 
-/// The inputs of every claim: `word`, `k`, `c`, `y`.
+/// Returns the inputs that the circuit of every claim has: `word`, `k`, `c` and `y`.
 pub(super) fn inputs(words: &[Word], closing: &Closing) -> Inputs {
     let limbs = words.iter().flat_map(Word::limbs).map(Field::from_u64).collect();
     closing.after(Inputs(vec![("word", limbs)]))

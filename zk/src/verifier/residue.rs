@@ -1,5 +1,9 @@
-//! The witness that replaces the final exponentiation: c and i in {0, 1, 2} with f w^(2i) = c^e.
-//! The circuit's head (`miller.circom`) says why it suffices and why there is one.
+//! Computes the witness that replaces the pairing's final exponentiation in a circuit.
+//!
+//! Let f be the product of the Miller loops, and w the generator of Fp12 over Fp. The witness is an
+//! element c and a number i in {0, 1, 2} such that f w^(2i) = c^e, where e = 6 x + 2 + p - p^2 +
+//! p^3 and x is BN254's parameter. Two *flags* encode i: one for i = 1 and one for i = 2. The
+//! header of `miller.circom` explains why this suffices, and why such a witness exists.
 
 use ark_bn254::{Config, Fq, Fq12, Fr};
 use ark_ec::bn::BnConfig as _;
@@ -10,7 +14,8 @@ fn power(base: Fq12, exponent: &BigUint) -> Fq12 {
     base.pow(exponent.to_u64_digits())
 }
 
-/// What the circuit multiplies f with, from its two flags: 1, w^2, w^4 where they are honest.
+/// Returns the factor by which the circuit multiplies f for these flags. For honest flags it is 1,
+/// w^2 or w^4.
 #[must_use]
 pub(super) fn factor([one, two]: [i64; 2]) -> Fq12 {
     let mut out = Fq12::ZERO;
@@ -20,19 +25,19 @@ pub(super) fn factor([one, two]: [i64; 2]) -> Fq12 {
     out
 }
 
-/// d + p - p^2 + p^3.
+/// Returns d + p - p^2 + p^3, the exponent for a Miller loop over the number d.
 fn exponent(d: BigUint) -> BigUint {
     let p = BigUint::from(Fq::MODULUS);
     p.pow(3) - p.pow(2) + p + d
 }
 
-/// e, for the loop's d = 6 x + 2.
+/// Returns the exponent e for the full Miller loop, which has d = 6 x + 2.
 pub(super) fn whole_exponent() -> BigUint {
     exponent(BigUint::from(Config::X[0]) * 6u8 + 2u8)
 }
 
-/// c and the flags of i for the product f of the pairings, not raised to anything. `None` iff f
-/// does not become 1.
+/// Computes c and the flags for `f`, the product of the Miller loops. Returns `None` if and only if
+/// the final exponentiation does not map `f` to 1.
 #[must_use]
 pub(super) fn residue(f: Fq12) -> Option<(Fq12, [i64; 2])> {
     let (p, r) = (BigUint::from(Fq::MODULUS), BigUint::from(Fr::MODULUS));
@@ -44,7 +49,9 @@ pub(super) fn residue(f: Fq12) -> Option<(Fq12, [i64; 2])> {
     let is_cube = |flags: &[i64; 2]| power(f * factor(*flags), &(&order / 3u8)) == Fq12::one();
     let flags = [[0, 0], [1, 0], [0, 1]].into_iter().find(is_cube)?;
     let f = f * factor(flags);
-    // e = 3 r m with r m prime to the order of f; 27 is the full power of 3 in p^12 - 1.
+    // Take the e-th root in two parts. We have e = 3 r m, where r m is coprime to the order of f,
+    // so the (r m)-th root is a plain power. The cube root is found by trial, using that 27 is the
+    // highest power of 3 that divides p^12 - 1.
     let e = whole_exponent();
     let cube = power(f, &(&e / 3u8).modinv(&final_exponent)?);
     let rest = &order / 27u8;
@@ -59,8 +66,8 @@ pub(super) fn residue(f: Fq12) -> Option<(Fq12, [i64; 2])> {
     Some((c, flags))
 }
 
-/// c for a loop that stands for the number d and not for 6 x + 2, where d + p - p^2 + p^3 is prime
-/// to p^12 - 1: for tests of few steps, which then take every f.
+/// Computes c for a shortened Miller loop over the number `d` instead of 6 x + 2, for tests. This
+/// needs d + p - p^2 + p^3 to be coprime to p^12 - 1, and then every `f` has such a root.
 #[must_use]
 pub(super) fn residue_of_few(f: Fq12, d: u64) -> Option<Fq12> {
     let order = BigUint::from(Fq::MODULUS).pow(12) - 1u8;

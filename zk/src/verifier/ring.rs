@@ -1,17 +1,21 @@
-//! The rings in which relations between words are evaluated.
+//! The rings in which the verifier circuit's relations are evaluated.
+//!
+//! A *word* is an integer of four 64-bit limbs that stands for an element of the base field Fp. A
+//! *relation* is a formula in words that must be 0 mod p.
 
 use super::Word;
 use ark_bn254::Fq;
 use num_bigint::BigInt;
 use std::ops::{Add, Mul, Sub};
 
-/// What a relation can be evaluated in.
+/// A ring in which a relation can be evaluated.
 pub trait Ring: Clone + Add<Output = Self> + Sub<Output = Self> + Mul<Output = Self> {
-    /// A small constant.
+    /// Converts a small integer constant.
     fn small(value: i64) -> Self;
-    /// A word, or a constant that the circuit writes in limbs.
+    /// Converts a word into an element of this ring.
     fn word(word: &Word) -> Self;
-    /// A constant that the circuit writes in limbs.
+    /// Converts a constant of Fp. The circuit splits such a constant into limbs, so it is treated
+    /// as a word.
     fn constant(value: Fq) -> Self {
         Self::word(&Word::from(value))
     }
@@ -27,12 +31,13 @@ impl Ring for Fq {
     }
 }
 
-/// An integer polynomial in Y, lowest coefficient first. A word is w0 + w1 Y^2 + w2 Y^4 + w3 Y^6.
+/// An integer polynomial in Y, lowest coefficient first. A word with the limbs w0 to w3 becomes
+/// w0 + w1 Y^2 + w2 Y^4 + w3 Y^6, which equals the word at Y = 2^32.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Polynomial(pub Vec<BigInt>);
 
 impl Polynomial {
-    /// The value at an integer.
+    /// Evaluates the polynomial at `y`.
     #[must_use]
     pub fn at(&self, y: &BigInt) -> BigInt {
         self.0.iter().rev().fold(BigInt::ZERO, |sum, coefficient| sum * y + coefficient)
@@ -89,8 +94,11 @@ impl Ring for Polynomial {
     }
 }
 
-/// What a formula weighs: per number of words in a product, 0 to 3, the sum of the products'
-/// absolute multipliers.
+/// The weight of a formula, from which the circuit bounds the formula's coefficients.
+///
+/// Expand the formula into terms, each an integer times a product of 0 to 3 words. Element i is the
+/// sum of the absolute values of those integers, over the terms with i words. For example, 3 a b -
+/// 2 c - d + 5 has the weight `[5, 3, 3, 0]`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Weight(pub [u64; 4]);
 

@@ -1,5 +1,8 @@
-//! The transcript: a sponge over Poseidon with 17 elements of state, circomlib's parameters. The
-//! plain form of the paper, where the circuit has the partial rounds as a recurrence.
+//! The Fiat-Shamir transcript of the verifier circuit: a Poseidon sponge with a state of 17
+//! elements and circomlib's parameters.
+//!
+//! This code follows the Poseidon paper directly, while the circuit computes the partial rounds as
+//! a recurrence.
 
 use ark_bn254::Fr;
 use ark_ff::{BigInt, Field as _, PrimeField, Zero};
@@ -15,8 +18,8 @@ struct Constants {
     matrix: [[Fr; WIDTH]; WIDTH],
 }
 
-/// Bits of the Grain LFSR of 80 bits, self-shrunk, as the paper's appendix says: 254-bit prime
-/// field, x^5.
+/// The self-shrinking 80-bit Grain LFSR that generates Poseidon's constants, as the paper's
+/// appendix specifies. It is seeded for a 254-bit prime field and the S-box x^5.
 struct Grain {
     bits: [bool; 80],
     at: usize,
@@ -50,7 +53,7 @@ impl Grain {
         bit
     }
 
-    /// 254 bits, highest first.
+    /// Draws a 254-bit number, highest bit first.
     fn number(&mut self) -> BigInt<4> {
         let mut limbs = [0u64; 4];
         for i in (0..254).rev() {
@@ -76,7 +79,7 @@ impl Constants {
                 .map(|_| {
                     std::array::from_fn(|_| {
                         loop {
-                            // Numbers not below the modulus are dropped.
+                            // Reject numbers that are not below the modulus.
                             if let Some(value) = Fr::from_bigint(grain.number()) {
                                 break value;
                             }
@@ -84,8 +87,9 @@ impl Constants {
                     })
                 })
                 .collect();
-            // The first draw has no two equal numbers, so it is taken: the vectors of other
-            // implementations agree.
+            // The paper draws again if two of these numbers are equal. The first draw has no equal
+            // numbers, so it is used as it is, and the results match the test vectors of other
+            // implementations.
             let drawn: [Fr; 2 * WIDTH] = std::array::from_fn(|_| {
                 let number = grain.number();
                 Fr::from_le_bytes_mod_order(&number.0.map(u64::to_le_bytes).concat())
@@ -98,14 +102,15 @@ impl Constants {
     }
 }
 
-/// A transcript: sections absorbed, challenges squeezed. Element 0 of the state is never given out.
+/// A sponge that absorbs the prover's messages, called *sections*, and squeezes out challenges.
+/// Element 0 of the state is the capacity, and is never output.
 #[derive(Clone, Debug)]
 pub struct Transcript {
     state: [Fr; WIDTH],
 }
 
 impl Transcript {
-    /// An empty transcript of the kind `tag`, which is not 0.
+    /// Creates an empty transcript with the domain tag `tag`, which must not be 0.
     #[must_use]
     pub fn new(tag: u64) -> Transcript {
         let mut state = [Fr::zero(); WIDTH];
@@ -113,8 +118,8 @@ impl Transcript {
         Transcript { state }
     }
 
-    /// One section, in blocks of 16 elements, the last one filled with zeros. An empty section
-    /// permutes once.
+    /// Absorbs one section in blocks of 16 elements, padding the last block with zeros. An empty
+    /// section still permutes the state once.
     pub fn absorb(&mut self, section: &[Fr]) {
         if section.is_empty() {
             self.permute();
@@ -127,8 +132,8 @@ impl Transcript {
         }
     }
 
-    /// The next `count` elements: 16 of the rate, then a permutation, and so on. What is left of 16
-    /// is not kept.
+    /// Squeezes `count` elements, 16 at a time with a permutation in between. Unused elements of
+    /// the last 16 are not saved for a later call.
     pub fn squeeze(&mut self, count: usize) -> Vec<Fr> {
         let mut out = Vec::with_capacity(count);
         while out.len() < count {

@@ -1,5 +1,17 @@
-//! Points of G2 and the lines of their Miller loop, affine on the twist: a line y = l x - n has a
-//! slope l and an intercept n.
+//! The hints and relations with which a circuit checks a proof's point B of G2, and the lines of
+//! B's Miller loop.
+//!
+//! Points are affine, on the twist of the curve. A line y = l x - n has the *slope* l and the
+//! *intercept* n. The map psi is the Frobenius map on the twist. The loop keeps a running point T:
+//!
+//! 1. It starts at T = B.
+//! 2. For each signed *digit* of the loop count, it doubles T along a *tangent*. If the digit is
+//!    not 0, it then adds ±B along a *chord*.
+//! 3. It ends with two more chords, which add psi(B) and -psi^2(B).
+//!
+//! Numbers are passed as *words*, integers that stand for elements of Fp. A *relation* is a formula
+//! in words that must be 0 mod p, and its *weight* bounds its coefficients. The header of
+//! `twist.circom` has the soundness argument.
 
 use super::{Claim, Ring, Weight, Word};
 use ark_bn254::{Config, Fq, Fq2, G2Affine};
@@ -8,7 +20,7 @@ use ark_ec::bn::BnConfig;
 use ark_ec::short_weierstrass::SWCurveConfig as _;
 use ark_ff::{AdditiveGroup as _, Field as _};
 
-/// A point of the twist's plane.
+/// A pair of coordinates in Fp2, which need not lie on the twist.
 type Point = [Fq2; 2];
 
 /// An element of Fp2 over a ring, the real part first.
@@ -35,7 +47,7 @@ fn constant<T: Ring>(value: Fq2) -> Pair<T> {
     [T::constant(value.c0), T::constant(value.c1)]
 }
 
-/// c conj(a).
+/// Returns `c` times the conjugate of `a`, which is how psi maps a coordinate.
 fn image<T: Ring>(c: Fq2, a: &Pair<T>) -> Pair<T> {
     let [re, im] = constant::<T>(c);
     let term = |c: &T, i: usize| c.clone() * a[i].clone();
@@ -46,7 +58,7 @@ fn pair<T: Ring>(words: &[T], at: usize) -> Pair<T> {
     [words[at].clone(), words[at + 1].clone()]
 }
 
-/// The factor of x in psi^2, an element of Fp.
+/// Returns the factor by which psi^2 multiplies the x coordinate. It is an element of Fp.
 fn psi2_x() -> Fq {
     let mut conjugate = Config::TWIST_MUL_BY_Q_X;
     conjugate.conjugate_in_place();
@@ -59,18 +71,19 @@ fn psi([mut x, mut y]: Point) -> Point {
     [x * Config::TWIST_MUL_BY_Q_X, y * Config::TWIST_MUL_BY_Q_Y]
 }
 
-/// One line of the loop and the abscissa after it.
+/// One line of the Miller loop, with the x coordinate of the point T after that step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Line {
-    /// l.
+    /// The slope l.
     pub slope: Fq2,
-    /// n = l x - y.
+    /// The intercept n = l x - y.
     pub intercept: Fq2,
-    /// The abscissa of the sum.
+    /// The x coordinate of T after this step.
     pub next: Fq2,
 }
 
-/// The claim of `TwistLines(steps, digits, whole)`.
+/// The statement that the template `TwistLines(steps, digits, whole)` checks: the given lines are
+/// those of B's Miller loop.
 #[derive(Clone, Debug)]
 pub struct TwistLines {
     digits: Vec<i8>,
@@ -78,29 +91,30 @@ pub struct TwistLines {
 }
 
 impl TwistLines {
-    /// The whole loop.
+    /// Returns the claim for the full Miller loop.
     #[must_use]
     pub fn whole() -> TwistLines {
         let mut digits = Config::ATE_LOOP_COUNT.to_vec();
-        // Lowest first; the leading 1 is where T = B starts.
+        // The library lists the digits lowest first. Drop the leading 1, which the start at T = B
+        // accounts for.
         digits.pop();
         digits.reverse();
         TwistLines { digits, whole: true }
     }
 
-    /// Some steps, without the end.
+    /// Returns the claim for a shortened loop over `digits`, without the two final chords.
     #[must_use]
     pub fn steps(digits: &[i8]) -> TwistLines {
         TwistLines { digits: digits.to_vec(), whole: false }
     }
 
-    /// The digits, highest first.
+    /// Returns the loop's digits, highest first.
     #[must_use]
     pub fn digits(&self) -> &[i8] {
         &self.digits
     }
 
-    /// Whether the end is there.
+    /// Returns whether this is the full loop, including the two final chords.
     #[must_use]
     pub fn is_whole(&self) -> bool {
         self.whole
@@ -116,7 +130,8 @@ impl TwistLines {
         self.digits.iter().filter(|digit| **digit != 0).count() + 2 * usize::from(self.whole)
     }
 
-    /// Coefficients of Q (`miller.circom`): 11 less than the largest degree of an identity.
+    /// Returns the number of coefficients of the quotient Q in `miller.circom`, which is 11 less
+    /// than the highest degree of any identity there.
     #[must_use]
     pub fn quotient_words(&self) -> usize {
         let step = |degree: usize, digit: &i8| 2 * degree + if *digit == 0 { 27 } else { 65 };
@@ -125,9 +140,11 @@ impl TwistLines {
         two.chain([end]).max().unwrap_or_default() - 11
     }
 
-    /// The lines of the loop of a point, in order. `bend` may replace the slope of a line by
-    /// another, of which the rest follows: for tests. `None` where two points of a chord have one
-    /// abscissa, which no point of the twist leads to.
+    /// Computes the lines of the Miller loop of `b`, in order.
+    ///
+    /// `bend` receives each line's index and slope, and returns the slope to use. Tests use it to
+    /// falsify a slope, from which all later lines are then computed. Returns `None` if the two
+    /// points of a chord have the same x, which cannot happen for a point on the twist.
     #[must_use]
     pub fn lines(&self, b: Point, bend: impl Fn(usize, Fq2) -> Fq2) -> Option<Vec<Line>> {
         let mut lines = Vec::new();
@@ -161,7 +178,7 @@ impl TwistLines {
         Some(lines)
     }
 
-    /// The words of a point and of lines.
+    /// Returns the circuit's words for the point `b` and its `lines`.
     #[must_use]
     pub fn words_of(&self, b: Point, lines: &[Line]) -> Vec<Word> {
         let [x, y] = b;
@@ -169,21 +186,22 @@ impl TwistLines {
         let mut parts = vec![x, y, x.square(), one[0], one[1], x * Fq2::new(psi2_x(), Fq::ZERO)];
         parts.extend(lines.iter().flat_map(|line| [line.slope, line.intercept, line.next]));
         if self.whole {
-            // The circuit has psi^3(B)'s abscissa there.
+            // Omit the last x coordinate, because the circuit uses that of psi^3(B) in its place.
             parts.pop();
         }
         parts.into_iter().flat_map(|part| [part.c0, part.c1]).map(Word::from).collect()
     }
 
-    /// The words of a point of G2; `None` for infinity, which has none.
+    /// Returns the words for a point of G2 and its lines, or `None` for infinity, which has no
+    /// coordinates.
     #[must_use]
     pub fn words(&self, point: &G2Affine) -> Option<Vec<Word>> {
         let (x, y) = point.xy()?;
         Some(self.words_of([x, y], &self.lines([x, y], |_, slope| slope)?))
     }
 
-    /// What the circuit counts with: of a point, of a tangent, of a chord, of the end with what it
-    /// adds to a chord.
+    /// Returns the weights that the circuit assumes for four groups of relations: those of the
+    /// point B, of one tangent, of one chord, and the extra relations of the loop's last chord.
     #[must_use]
     pub fn weights() -> [Weight; 4] {
         let word = || Weight([0, 1, 0, 0]);
@@ -202,7 +220,8 @@ impl TwistLines {
     }
 }
 
-/// The relations of `TwistPoint`.
+/// Returns the relations of the template `TwistPoint`. They check that B is on the twist, and that
+/// the words for its images under psi and psi^2 are right.
 fn point<T: Ring>(words: &[T]) -> Vec<T> {
     let [x, y, xx] = [0, 2, 4].map(|at| pair(words, at));
     let b = constant(ark_bn254::g2::Config::COEFF_B);
@@ -217,7 +236,8 @@ fn point<T: Ring>(words: &[T]) -> Vec<T> {
     .concat()
 }
 
-/// The relations of `Tangent`: line l, n, x'; l and n of the line before; x.
+/// Returns the relations of the template `Tangent`. `line` holds l, n and the next x. `before`
+/// holds l and n of the previous line, and `x` is the x coordinate of T.
 fn tangent<T: Ring>(line: &[Pair<T>; 3], before: &[Pair<T>; 2], x: &Pair<T>) -> Vec<T> {
     let [l, n, next] = line;
     [
@@ -228,7 +248,8 @@ fn tangent<T: Ring>(line: &[Pair<T>; 3], before: &[Pair<T>; 2], x: &Pair<T>) -> 
     .concat()
 }
 
-/// The relations of `Chord`; q: x and y.
+/// Returns the relations of the template `Chord`, which adds the point `q` to T. `line` holds l, n
+/// and the next x. `before` holds l and n of the previous line, and `x` is the x coordinate of T.
 fn chord<T: Ring>(
     line: &[Pair<T>; 3],
     before: &[Pair<T>; 2],
@@ -244,11 +265,14 @@ fn chord<T: Ring>(
     .concat()
 }
 
+/// Returns the relation that the line (l, n) goes through T, where the previous line `before`
+/// determines T's y coordinate.
 fn meet<T: Ring>(l: &Pair<T>, n: &Pair<T>, before: &[Pair<T>; 2], x: &Pair<T>) -> Pair<T> {
     sub(&sub(&mul(&add(l, &before[0]), x), n), &before[1])
 }
 
-/// psi^3's abscissa, and the relations of `TwistEnd`; b: x and y.
+/// Returns the x coordinate of psi^3(B), and the relations of the template `TwistEnd`. They check
+/// that the loop ends at -psi^3(B), which proves that B is in G2. `b` holds B's coordinates.
 fn end<T: Ring>(b: &[Pair<T>; 2], line: &[Pair<T>; 3]) -> (Pair<T>, Vec<T>) {
     let x = image(Config::TWIST_MUL_BY_Q_X * Fq2::new(psi2_x(), Fq::ZERO), &b[0]);
     let y = image(-Config::TWIST_MUL_BY_Q_Y, &b[1]);
@@ -266,13 +290,13 @@ impl Claim for TwistLines {
         let mut before = [zero(), b[1].clone()];
         let mut x = b[0].clone();
         let mut at = 12;
-        let mut take = |last: Option<Pair<T>>| {
+        let mut next_line = |last: Option<Pair<T>>| {
             let next = last.unwrap_or_else(|| pair(words, at + 4));
             let line = [pair(words, at), pair(words, at + 2), next];
             at += 6;
             line
         };
-        let mut go_on = |line: &[Pair<T>; 3], q: Option<[Pair<T>; 2]>| {
+        let mut add_relations = |line: &[Pair<T>; 3], q: Option<[Pair<T>; 2]>| {
             out.extend(match q {
                 None => tangent(line, &before, &x),
                 Some(q) => chord(line, &before, &x, &q),
@@ -281,24 +305,25 @@ impl Claim for TwistLines {
             x = line[2].clone();
         };
         for digit in &self.digits {
-            go_on(&take(None), None);
+            add_relations(&next_line(None), None);
             if *digit != 0 {
                 let y = b[1].clone().map(|part| T::small(i64::from(*digit)) * part);
-                go_on(&take(None), Some([b[0].clone(), y]));
+                add_relations(&next_line(None), Some([b[0].clone(), y]));
             }
         }
         if self.whole {
-            go_on(&take(None), Some([pair(words, 6), pair(words, 8)]));
+            add_relations(&next_line(None), Some([pair(words, 6), pair(words, 8)]));
             let (third, _) = end(&b, &[zero(), zero(), zero()]);
-            let line = take(Some(third));
-            go_on(&line, Some([pair(words, 10), b[1].clone()]));
+            let line = next_line(Some(third));
+            add_relations(&line, Some([pair(words, 10), b[1].clone()]));
             out.extend(end(&b, &line).1);
         }
         out
     }
 
     fn weight(&self, _: usize) -> Weight {
-        // As the circuit counts: every tangent as one with a line before.
+        // The first tangent has no previous line, so its real weight is lower. The circuit gives
+        // all tangents the same weight, and this count must match the circuit's.
         let [point, tangent, chord, end] = TwistLines::weights();
         let times = |weight: Weight, count: usize| weight * Weight([count as u64, 0, 0, 0]);
         point

@@ -1,5 +1,20 @@
-//! A whole verification: the words of a key and of a proof, section by section as `verifier.circom`
-//! absorbs them.
+//! Computes all inputs of the circuit that verifies a Groth16 proof (A, B, C) for a public input h
+//! (`verifier.circom`).
+//!
+//! The inputs are *words*, integers that stand for elements of the base field Fp. The circuit
+//! checks *relations* between them, which are formulas that must be 0 mod p. It absorbs the words
+//! into a Fiat-Shamir transcript in *sections*, and draws challenges in between:
+//!
+//! | section | contents | drawn afterwards |
+//! | --- | --- | --- |
+//! | key | T = Miller(alpha, beta), the lines of delta, and the comb's tables | nothing |
+//! | points | the proof's points, B's lines, the comb's sums, c, c', and the Miller loop's values | factors rho |
+//! | quotient | the quotient Q of the Miller loop's polynomial identities | a point z |
+//! | values | the intermediate values at z | the closing equation's multipliers |
+//!
+//! The *comb* computes vk_x = IC0 + h IC1. The element c, with its inverse c', replaces the final
+//! exponentiation: c^e = f w^(2i) for the product f of the Miller loops. The *closing equation*
+//! checks all relations at once, and their *weight* bounds its coefficients.
 
 use super::closing::multipliers;
 use super::miller::{self, Constants, Identities, Lines, Terms};
@@ -16,10 +31,11 @@ use ark_groth16::{Proof, VerifyingKey};
 use num_bigint::BigInt;
 use smt_types::crypto::Field;
 
-/// How the transcript of a verification starts.
+/// The domain tag with which the transcript of a verification starts.
 const TAG: u64 = 4;
 
-/// Parameters of `Verifier`.
+/// The parameters of the template `Verifier`: the steps of its Miller loop and the columns of its
+/// comb.
 #[derive(Clone, Debug)]
 pub struct Shape {
     lines: TwistLines,
@@ -27,26 +43,29 @@ pub struct Shape {
 }
 
 impl Shape {
-    /// A verification.
+    /// Returns the shape of a real verification, with the full Miller loop and 32 columns.
     #[must_use]
     pub fn whole() -> Shape {
         Shape { lines: TwistLines::whole(), columns: 32 }
     }
 
-    /// A loop of a few steps that ends with a digit 0, and a comb of few columns. It is no
-    /// verification: every B and C have a witness. For tests.
+    /// Returns a small shape for tests. It has a short Miller loop over `digits`, which must end in
+    /// 0, and a comb with few columns. A circuit of this shape does not really verify a proof,
+    /// because it can be satisfied for any points B and C.
     #[must_use]
     pub fn few(digits: &[i8], columns: usize) -> Shape {
         Shape { lines: TwistLines::steps(digits), columns }
     }
 
-    /// Where the words of c are, after the comb's.
+    /// Returns the index of the first word of c in the section of points. It follows the comb's
+    /// words.
     #[must_use]
     pub fn roots(&self) -> usize {
         self.sums() + 8 * self.columns + 5
     }
 
-    /// Where the comb's words are: after A and C, B, and its lines.
+    /// Returns the index of the comb's first word in the section of points. It follows the words of
+    /// A, C, B and B's lines.
     fn sums(&self) -> usize {
         20 + 6 * self.lines.count() - if self.lines.is_whole() { 2 } else { 0 }
     }
@@ -56,8 +75,9 @@ impl Shape {
         Some(lines.iter().map(|line| [line.slope, line.intercept]).collect())
     }
 
-    /// The words of a key: T, delta's lines, the comb's. `None` where a point is infinity, or IC0
-    /// the comb's shifted origin.
+    /// Computes the words of a verifying key: T, the lines of delta, and the comb's tables and last
+    /// point. Returns `None` if one of the points is infinity. That includes the comb's last point,
+    /// if IC0 equals the comb's shifted starting point.
     #[must_use]
     pub fn key(&self, key: &VerifyingKey<Bn254>) -> Option<Vec<Word>> {
         let [zero, one] = key.gamma_abc_g1[..] else { return None };
@@ -91,35 +111,37 @@ fn uv(point: &G1Affine) -> [Fq; 2] {
     [u, v]
 }
 
-/// The sections whose words are hints.
+/// The transcript sections whose words the prover supplies as hints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Section {
-    /// Points, their lines and sums, c, c', the values of the loop.
+    /// The proof's points, B's lines, the comb's sums, c, c', and the values of the Miller loop.
     Points,
-    /// Q.
+    /// The coefficients of the quotient Q.
     Quotient,
-    /// Values at z.
+    /// The intermediate values at the random point z.
     Values,
 }
 
-/// What `Verifier` is told of a proof, and the words of its first section.
+/// The inputs of the template `Verifier` for one proof, as far as they are known before any
+/// challenge is drawn.
 #[derive(Clone, Debug)]
 pub struct Verification {
     shape: Shape,
     key: Vec<Word>,
     /// The public input and its digits.
     pub comb: Comb,
-    /// There is no proof.
+    /// Whether there is no proof to verify, as in the base case of the recursion.
     pub base: bool,
-    /// i = 1, i = 2 in c^e = f w^(2i): 0 or 1.
+    /// The flags for i = 1 and for i = 2 in c^e = f w^(2i). Each is 0 or 1.
     pub factor: [i64; 2],
-    /// The section of points.
+    /// The words of the section of points.
     pub words: Vec<Word>,
 }
 
 impl Verification {
-    /// Of a proof for one public input under the key with these words. `None` if it does not
-    /// verify, or if a point is one that the circuit does not take: B or vk_x at infinity.
+    /// Prepares the verification of `proof` for the public input `h`, under the key whose words are
+    /// `key`. Returns `None` if the proof does not verify, or if B or vk_x is infinity, which the
+    /// circuit cannot represent.
     #[must_use]
     pub fn new(shape: &Shape, key: &[Word], proof: &Proof<Bn254>, h: Fr) -> Option<Verification> {
         Verification::make(shape, key, proof, h, |f| {
@@ -127,8 +149,9 @@ impl Verification {
         })
     }
 
-    /// Of any points, for a shape of few steps: with c to the power of the loop's own exponent, and
-    /// the product times what these flags say, honest or not. For tests.
+    /// Prepares a verification of arbitrary points for a small shape, for tests. The product f is
+    /// multiplied by the value that the flags in `factor` select, even if they are not 0 or 1. Then
+    /// c is chosen as the e-th root of the result, where e is the exponent for the short loop.
     #[must_use]
     pub fn of_few(
         shape: &Shape,
@@ -142,7 +165,7 @@ impl Verification {
         Verification::make(shape, key, proof, h, |f| Some((root(f)?, factor, false)))
     }
 
-    /// Of a proof that verifies, with c times another element: for tests.
+    /// Prepares the verification of a valid proof, but multiplies c by `by`. For tests.
     #[must_use]
     pub fn with_root(
         shape: &Shape,
@@ -156,7 +179,8 @@ impl Verification {
         })
     }
 
-    /// Of a proof that does not verify, with c = 1: as near to a witness as one gets. For tests.
+    /// Prepares the verification of an invalid proof with c = 1, which is as close to a witness as
+    /// an attacker can get. For tests.
     #[must_use]
     pub fn of_invalid(
         shape: &Shape,
@@ -167,7 +191,8 @@ impl Verification {
         Verification::make(shape, key, proof, h, |_| Some((Fq12::ONE, [0; 2], false)))
     }
 
-    /// Of no proof, with h = 0 as the circuit has it then.
+    /// Prepares the inputs for the case that there is no proof to verify. The circuit then uses
+    /// h = 0.
     #[must_use]
     pub fn none(shape: &Shape, key: &[Word]) -> Option<Verification> {
         let proof =
@@ -175,7 +200,8 @@ impl Verification {
         Verification::make(shape, key, &proof, Fr::ZERO, |_| Some((Fq12::ONE, [0; 2], true)))
     }
 
-    /// `root`: c, the flags of i and whether there is no proof, for the product of the pairings.
+    /// Computes the section of points. `root` receives the product f of the Miller loops, and
+    /// returns c, the flags for i, and whether there is no proof.
     fn make(
         shape: &Shape,
         key: &[Word],
@@ -207,7 +233,7 @@ impl Verification {
         Some(Verification { shape: shape.clone(), key: key.to_vec(), comb, base, factor, words })
     }
 
-    /// The terms of the identities, from words in any ring.
+    /// Arranges the words, given in any ring, as the inputs of the Miller loop's identities.
     fn terms<T: Ring>(&self, words: &[T], quotient: &[T]) -> Terms<T> {
         let roots = self.shape.roots();
         let point = |u: usize, v: usize| [words[u].clone(), words[v].clone()];
@@ -227,7 +253,8 @@ impl Verification {
         }
     }
 
-    /// All relations, with the values' own, and the identities.
+    /// Returns all relations, including those that define the values at z, and the Miller loop's
+    /// identities.
     fn relations<T: Ring>(
         &self,
         constants: &Constants,
@@ -250,7 +277,7 @@ impl Verification {
         (out, identities)
     }
 
-    /// What all relations and identities weigh.
+    /// Returns the total weight of all relations and identities.
     #[must_use]
     pub fn weight(&self) -> Weight {
         self.weight_of(&Constants::new(&self.shape.lines))
@@ -267,20 +294,23 @@ impl Verification {
             &Weight([0, 1, 0, 0]),
             &[],
         );
-        // The loop counts every tangent as one with a line before.
+        // For the lines of B, use the weight that `TwistLines` reports instead of adding up their
+        // relations. The circuit counts the first tangent like all others, although it has no
+        // previous line, and this result must match the circuit's.
         let exact = self.shape.lines.relations(&all(self.words.len())).len();
         let others =
             relations[..6].iter().chain(&relations[6 + exact..]).chain(&identities.list).copied();
         others.fold(self.shape.lines.weight(0) + identities.multiple, |sum, weight| sum + weight)
     }
 
-    /// The circuit's inputs.
+    /// Returns all inputs of the circuit, as an honest prover computes them.
     #[must_use]
     pub fn inputs(&self) -> Inputs {
         self.altered(|_, _, word| word).0
     }
 
-    /// The circuit's inputs, and whether everything holds, with what `attacker` does: for tests.
+    /// Returns the circuit's inputs with the changes that `attacker` makes, and whether all
+    /// relations still hold. Tests use this to try attacks.
     pub fn altered(&self, attacker: impl Attacker) -> (Inputs, bool) {
         let (inputs, equation) = self.equation(attacker);
         match equation.close() {
@@ -289,7 +319,8 @@ impl Verification {
         }
     }
 
-    /// The circuit's inputs but for those that close the equation, and the equation.
+    /// Runs the transcript through all sections. Returns the circuit's inputs without the hints of
+    /// the closing equation, and that equation.
     pub fn equation(&self, mut attacker: impl Attacker) -> (Inputs, Equation) {
         let lines = &self.shape.lines;
         let constants = Constants::new(lines);
@@ -371,19 +402,20 @@ impl Verification {
     }
 }
 
-/// What an attacker does differently; everything after each of his choices is computed from it. For
-/// tests.
+/// The ways in which a test can deviate from an honest prover. Everything after a changed value is
+/// computed from that value.
 pub trait Attacker {
-    /// A word of a section, by its index.
+    /// Returns the word to use at an index of a section, instead of `honest`.
     fn word(&mut self, _section: Section, _place: usize, honest: Word) -> Word {
         honest
     }
 
-    /// The limbs of a section's words, as coefficients: other ones than the transcript's packs
-    /// stand for.
+    /// Changes the limbs of a section's words, given as polynomial coefficients, so that they
+    /// differ from what the transcript has absorbed.
     fn limbs(&mut self, _section: Section, _honest: &mut [Polynomial]) {}
 
-    /// The number that the bits of an element spell which is drawn after a section.
+    /// Returns the number to use for a challenge that is drawn after a section, instead of
+    /// `honest`.
     fn challenge(&mut self, _section: Section, _place: usize, honest: Limbs<4>) -> Limbs<4> {
         honest
     }
@@ -399,7 +431,7 @@ fn number(value: &BigInt) -> Fq {
     Fq::from(value.magnitude().clone())
 }
 
-/// The lowest 240 bits of a number.
+/// Returns the lowest 240 bits of `number` as a word.
 fn random_word(number: Limbs<4>) -> Word {
     let mut limbs = number.0;
     limbs[3] &= (1 << 48) - 1;

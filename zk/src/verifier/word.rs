@@ -1,15 +1,16 @@
-//! Elements of Fp as the circuits take them.
+//! *Words*, the form in which the circuits take elements of BN254's base field Fp.
 
 use ark_bn254::{Fq, Fr};
 use ark_ff::{BigInt as Limbs, BigInteger as _, PrimeField};
 use num_bigint::BigUint;
 
-/// An integer below 2^254, in limbs of 64 bits, lowest first; it stands for its class mod p.
+/// An integer below 2^254 that stands for its residue mod p. It is stored in 64-bit limbs, lowest
+/// first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Word([u64; 4]);
 
 impl Word {
-    /// From limbs; `None` for 2^254 and above.
+    /// Creates a word from its limbs, or returns `None` if the number is 2^254 or more.
     #[must_use]
     pub fn new(limbs: [u64; 4]) -> Option<Word> {
         (limbs[3] >> 62 == 0).then_some(Word(limbs))
@@ -21,13 +22,13 @@ impl Word {
         self.0
     }
 
-    /// The class.
+    /// Returns the element of Fp that this word stands for.
     #[must_use]
     pub fn value(&self) -> Fq {
         Fq::from(self.number())
     }
 
-    /// The same class plus p, if that is below 2^254.
+    /// Returns this word plus p, which stands for the same element, if that sum is below 2^254.
     #[must_use]
     pub fn other_representative(&self) -> Option<Word> {
         let mut limbs = Limbs(self.0);
@@ -39,8 +40,9 @@ impl Word {
         Limbs(self.0).into()
     }
 
-    /// What the transcript absorbs for the words of one section: bits 0 to 252 of each, then the
-    /// bits 253, as many as fit an element, 253, together.
+    /// Packs the words of one transcript section into elements of the scalar field, which hold only
+    /// 253 full bits. Each word gives one element with its bits 0 to 252. The words' top bits
+    /// follow, packed 253 to an element.
     #[must_use]
     pub fn elements(words: &[Word]) -> Vec<Fr> {
         let low = (BigUint::from(1u8) << 253u32) - 1u8;

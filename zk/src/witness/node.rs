@@ -1,5 +1,5 @@
-//! Runs a witness program in Node, some fifty times as fast as in the interpreter. Node is there
-//! where circuits were compiled; without it the interpreter is used.
+//! Runs a witness program in Node, which is about fifty times as fast as the interpreter. A machine
+//! that has compiled the circuits has Node. On others, the caller falls back to the interpreter.
 
 use super::WitnessError;
 use crate::Inputs;
@@ -10,19 +10,19 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 const SCRIPT: &str = include_str!("node.mjs");
-/// What the script adds to the program's own codes.
+/// The offset that the script adds to a witness program's error code to form its exit code.
 const STOPPED: i32 = 10;
 
-/// All signals, or `None` where there is no Node that runs this.
+/// Computes all signals in Node. Returns `None` if Node is missing or cannot run the program.
 ///
 /// # Errors
-/// As of the interpreter: [`WitnessError::False`] for a false statement.
+/// As in the interpreter, [`WitnessError::False`] means that the statement is false.
 pub(super) fn signals(program: &Path, inputs: &Inputs) -> Option<Result<Vec<Fr>, WitnessError>> {
     let mut node = Command::new("node");
     node.args(["--input-type=module", "-e", SCRIPT]).arg(program);
     let mut child =
         node.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().ok()?;
-    // The script reads all of it before it writes anything.
+    // Writing cannot deadlock, because the script reads all its input before it writes anything.
     let given = child.stdin.take().map(|mut stdin| stdin.write_all(json(inputs).as_bytes()));
     let ended = child.wait_with_output().ok()?;
     match ended.status.code() {
@@ -38,7 +38,7 @@ pub(super) fn signals(program: &Path, inputs: &Inputs) -> Option<Result<Vec<Fr>,
         Some(2) => {
             Some(Err(WitnessError::Inputs(String::from_utf8_lossy(&ended.stderr).into_owned())))
         }
-        // Too old, killed, or out of memory.
+        // Node is too old, was killed, or ran out of memory.
         _ => None,
     }
 }
@@ -49,7 +49,8 @@ fn element(bytes: &[u8; 32]) -> Result<Fr, WitnessError> {
     Ok(Field::from_bytes(bytes).map_err(|_| WitnessError::Element)?.to_ark())
 }
 
-/// Names and hex numbers need no escapes.
+/// Encodes the inputs as a JSON object. Nothing is escaped, because it contains only input names
+/// and hex numbers.
 fn json(inputs: &Inputs) -> String {
     let quoted = |value: &Field| {
         let digits: Vec<String> =

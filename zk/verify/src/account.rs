@@ -1,24 +1,31 @@
-//! An account, or its absence, in a shard's state.
+//! Verifies the last part of a path to an account. A *path* is a Merkle proof from a proven root.
+//! This part shows the account in its shard's state, or shows that the account is absent.
 //!
-//! Bytes: address (32), the account trie's proof (length u16, then the proof), and to the end the
-//! way there with the sums of all siblings, both in their own encoding (smt-trie-proof). So a
-//! committee cannot show more money than its shard has, to however many people: what is shown of
-//! its accounts adds up to its header's supply at most.
+//! The bytes are, in this order:
+//!
+//! - the address (32);
+//! - the proof in the account trie (length u16, then the proof);
+//! - in all remaining bytes, a proof of the sums of all siblings on the way to the account.
+//!
+//! Both proofs are in the encoding of smt-trie-proof.
+//!
+//! The sums keep a committee from showing more money than its shard has. However many clients the
+//! committee serves, the balances that they verify add up to at most the supply in its header.
 
 use crate::path_error::PathError;
 use crate::read::{Malformed, Rest};
 use crate::shard::State;
 use smt_trie_proof::{Proof, Root, verify_sums};
 
-/// What a path has shown of an account.
+/// The state of an account, as a verified path proves it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct Account {
-    /// BLAKE3 of the owner's key.
+    /// The account's address, which is the BLAKE3 hash of the owner's key.
     pub address: [u8; 32],
-    /// Epoch of the shard's header.
+    /// The epoch of the shard's header that the path goes through.
     pub epoch: u64,
-    /// Balance in base units and next seq; none for an address that was never paid.
+    /// The balance in base units and the next seq, or `None` if the address has never been paid.
     pub entry: Option<(u64, u64)>,
 }
 

@@ -1,67 +1,71 @@
-//! Whether an account's balance at one proven state follows from that at an earlier one.
+//! Checks that an account's balance in one proven state follows from its balance in an earlier one.
 //!
-//! An account's seq counts its payments, so two states say how many it has made between them, and
-//! each can be proven. Incoming payments have no numbers. Their sum follows from the balances, and
-//! it cannot be negative.
+//! An account's seq counts its payments. So two states tell how many payments it has made between
+//! them, and each of these can be proven. Incoming payments are not numbered. Their sum follows
+//! from the balances, and must not be negative.
 //!
-//! All files must belong to one history. So the later state needs a [link](mod@crate::link) to the
-//! earlier one, and each payment's file one to the later state.
+//! All files must belong to one history of the shard. So the later state needs a
+//! [link](mod@crate::link) to the earlier one, and each payment's file needs a link to the later
+//! state.
 
 use crate::{Account, LinkError, Path, Payment, Shown};
 use alloc::vec::Vec;
 
-/// What has moved between two states of an account.
+/// The money that has left and entered an account between two states.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct Turnover {
-    /// Base units that its payments took.
+    /// The sum of the account's payments, in base units.
     pub paid: u128,
-    /// Base units that their fees took.
+    /// The sum of the fees for those payments, in base units.
     pub fees: u128,
-    /// Base units that came in.
+    /// The sum that the account has received, in base units.
     pub received: u128,
 }
 
-/// Why a balance does not follow.
+/// The reason why an audit fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum AuditError {
-    /// Not two states of one account, and payments.
+    /// The files are not two states of the same account and a list of payments.
     #[error("expected two files of one account, and one file of each payment between them")]
     Files,
-    /// The later state may be of another history.
+    /// The later state has no valid link to the earlier one, so it may belong to another history.
     #[error("the account's later file does not continue the earlier one: {0}")]
     Link(LinkError),
-    /// A payment may be of another history.
+    /// A payment's file has no valid link to the later state, so it may belong to another history.
     #[error("the file of payment {0} does not continue the account's later file: {1}")]
     PaymentLink(u64, LinkError),
-    /// An account never goes.
+    /// The account is missing from the later state, although accounts are never deleted.
     #[error("the later state does not have the account, which the earlier one has")]
     Gone,
-    /// A seq never goes back.
+    /// The account's next seq has decreased, which is impossible.
     #[error("the next seq was {before} and is {after}: it never goes back")]
     Seq {
-        /// In the earlier state.
+        /// The next seq in the earlier state.
         before: u64,
-        /// In the later one.
+        /// The next seq in the later state.
         after: u64,
     },
-    /// Not the payments between the two states, each once and in order.
+    /// The payment with this seq was made between the two states, but is missing from the list or
+    /// out of order.
     #[error(
         "payment {0} of the account, which lies between the two states, is missing or out of order"
     )]
     Payment(u64),
-    /// A payment that lies outside.
+    /// The list has an extra payment, which the account did not make between the two states.
     #[error("payment {0} is not the account's between the two states")]
     Foreign(u64),
-    /// Less was there before than the payments took.
+    /// The later balance is lower than the earlier balance minus the payments and their fees.
     #[error("the later balance is too low: money has vanished")]
     Balance,
 }
 
-/// Compares two states of an account, the earlier first, with all its payments between them in
-/// order of their seq. All paths must have been verified under one genesis hash. `fee`: the fee of
-/// each payment, which that genesis names.
+/// Audits an account between the states `before` and `after`.
+///
+/// `payments` must hold all payments that the account has made between them, ordered by seq. All
+/// paths must have been verified under the same genesis hash. `fee` is the fee per payment that
+/// this genesis sets.
 ///
 /// # Errors
 /// [`AuditError`].
@@ -86,6 +90,8 @@ pub fn audit(
     turnover(first, last, &payments.iter().map(linked).collect::<Result<Vec<_>, _>>()?, fee)
 }
 
+/// Checks that `payments` are exactly the account's payments between the two states, and derives
+/// from the balances how much the account has received.
 fn turnover(
     before: &Account,
     after: &Account,

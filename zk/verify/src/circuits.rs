@@ -1,20 +1,21 @@
-//! The circuits that a network can be proven with, and their keys.
+//! The circuits with which a network can be proven, and their built-in development keys.
 //!
-//! `keys/NAME.vk` is written by `scripts/generate circuits --keys`: ark-groth16's compressed form,
-//! then the 32 bytes of its hash.
+//! `scripts/generate circuits --keys` writes the files `keys/NAME.vk`. Each holds a verifying key
+//! in ark-groth16's compressed form, followed by the key's 32-byte hash.
 
 use crate::groth16::KEY_BYTES;
 use crate::poseidon::Poseidon;
 use crate::read::element;
 
-/// A circuit with its development key. That key is **insecure**: it is made from a fixed seed.
+/// A circuit with its development key. That key is **insecure**, because it is derived from a
+/// public seed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Circuit {
-    /// Its name in `circuits/main`.
+    /// The circuit's name in `circuits/main`.
     pub name: &'static str,
     /// The verifying key.
     pub key: &'static [u8; KEY_BYTES],
-    /// Its hash, as the circuit itself computes it.
+    /// The hash of the verifying key, as the circuit itself computes it.
     pub vk_hash: [u8; 32],
 }
 
@@ -35,7 +36,7 @@ pub static JOIN: Circuit = circuit_of("join", include_bytes!("../keys/join.vk"))
 /// All circuits.
 pub static CIRCUITS: &[Circuit] = &[STEP_OF_THREE, STEP_OF_FOUR, STEP_OF_NINE, JOIN];
 
-/// The `Step` for committees of `replicas`, if there is one.
+/// Returns the `Step` circuit for committees of `replicas` members, if there is one.
 #[must_use]
 pub fn step_circuit(replicas: usize) -> Option<&'static Circuit> {
     match replicas {
@@ -46,8 +47,9 @@ pub fn step_circuit(replicas: usize) -> Option<&'static Circuit> {
     }
 }
 
-/// The circuit of the global proof of a development network, by the hash of the network's keys.
-/// `None` if they are not built-in ones.
+/// Returns the circuit that makes a development network's global proof: `Join`, or `Step` if one
+/// `Step` covers the network. `keys` is the hash of the network's verifying keys. Returns `None` if
+/// those are not built-in keys.
 #[must_use]
 pub fn top_circuit(keys: &[u8; 32]) -> Option<&'static Circuit> {
     let (keys, mut poseidon) = (element(keys).ok()?, Poseidon::default());

@@ -1,27 +1,33 @@
-//! The limit on the time between a file's two dates.
+//! Limits how far apart the two dates of a proof file may be.
+//!
+//! A proof covers one header of each shard, and the file's Merkle path leads through one of these
+//! headers. The first date is the time of that header. The second is the time of the oldest header
+//! in the proof.
 
-/// How much newer than the proof's oldest header the header in a file's path may be.
+/// The most by which the header in a file's path may be newer than the proof's oldest header.
 ///
-/// A prover may keep an old header of any shard, so the sums of money are only as recent as the
-/// oldest header. Without a limit, a dishonest committee could take back a payment, and have that
-/// proven beside a header from before the payee received it.
+/// A prover may keep an old header of any shard, so the proof's sums of money are only as recent as
+/// its oldest header. Without a limit, a dishonest committee could pay another shard and later take
+/// the payment back. It could then have its new state proven together with an old header of the
+/// payee's shard, from before the payment arrived. The sums would add up, although both shards hold
+/// the money.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MaxGap {
-    /// One minute for up to nine shards, and at least ten epochs. Larger networks get 30 minutes,
-    /// because their triangles may be proven at different times, and idle ones only every ten
-    /// minutes.
+    /// The default limit, which is one minute for networks of up to nine shards. Larger networks
+    /// get 30 minutes, because their triangles may be proven at different times, and idle ones only
+    /// every ten minutes. In both cases the limit is at least ten epochs.
     Usual {
-        /// The length of the network's epochs, or 0 if the reader does not know it.
+        /// The length of the network's epochs in milliseconds, or 0 if the caller does not know it.
         epoch_ms: u32,
     },
-    /// The reader's own limit, in microseconds.
+    /// A limit that the caller chooses, in microseconds.
     Micros(u64),
 }
 
 impl MaxGap {
-    /// The limit for a reader who has only the genesis hash.
+    /// The limit for a caller who knows only the genesis hash.
     pub const DEFAULT: MaxGap = MaxGap::Usual { epoch_ms: 0 };
-    /// No limit. The reader has to judge both dates.
+    /// No limit. The caller must then check both dates itself.
     pub const ANY: MaxGap = MaxGap::Micros(u64::MAX);
 
     /// The limit in microseconds, for a network of 3^`level` shards.

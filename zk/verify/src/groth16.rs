@@ -1,4 +1,4 @@
-//! Groth16 on BN254 with one public input.
+//! Verifies Groth16 proofs on BN254 with one public input.
 
 use alloc::vec::Vec;
 use ark_bn254::{Bn254, Fr, G1Affine, G1Projective, G2Affine};
@@ -7,13 +7,13 @@ use ark_ec::{AffineRepr as _, CurveGroup as _};
 use ark_ff::{PrimeField as _, Zero as _};
 use ark_serialize::{CanonicalDeserialize, Compress, Validate};
 
-/// Bytes of a proof: A, B, C, compressed.
+/// The size of a proof in bytes. It consists of the compressed points A, B and C.
 pub const PROOF_BYTES: usize = 128;
-/// Bytes of a verifying key for one public input, compressed, as ark-groth16 writes it.
+/// The size in bytes of a verifying key for one public input, in ark-groth16's compressed form.
 pub const KEY_BYTES: usize = 32 + 64 + 64 + 64 + 8 + 2 * 32;
 
-/// A verifying key that has been checked: all its points are in their groups and none is at
-/// infinity, gamma is G2's generator, delta is another point, and it is for one public input.
+/// A validated verifying key for one public input. All its points are in their groups, and none is
+/// at infinity. Gamma is the generator of G2, and delta differs from it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VerifyingKey {
     alpha: G1Affine,
@@ -27,19 +27,19 @@ pub struct VerifyingKey {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum KeyError {
-    /// Not five points and two more, compressed.
+    /// The bytes are not a verifying key in ark-groth16's compressed form.
     #[error("it is no verifying key for BN254")]
     Malformed,
-    /// Another number of public inputs than one.
+    /// The key is not for exactly one public input.
     #[error("it is for {0} public inputs, not for one")]
     PublicInputs(u64),
-    /// A point at infinity.
+    /// One of the key's points is the point at infinity.
     #[error("{0} is the point at infinity")]
     Identity(&'static str),
-    /// The circuits have gamma as a constant.
+    /// Gamma is not the generator of G2, which the circuits have built in as gamma.
     #[error("gamma is not the generator of G2")]
     Gamma,
-    /// Proofs under such a key can be forged by anybody.
+    /// Delta equals gamma, which lets anybody forge proofs.
     #[error("delta is equal to gamma")]
     Delta,
 }
@@ -49,7 +49,8 @@ fn next<T: CanonicalDeserialize>(rest: &mut &[u8], validate: Validate) -> Result
 }
 
 impl VerifyingKey {
-    /// Reads ark-groth16's compressed form. Cost: about a millisecond.
+    /// Decodes and validates a key in ark-groth16's compressed form. This takes about a
+    /// millisecond.
     ///
     /// # Errors
     /// [`KeyError`].
@@ -57,8 +58,8 @@ impl VerifyingKey {
         VerifyingKey::read_with(bytes, Validate::Yes)
     }
 
-    /// [`VerifyingKey::read`] for a key of this program's own, whose points a test has found to be
-    /// in their groups.
+    /// Decodes a built-in key like [`VerifyingKey::read`], but does not check that its points are
+    /// in their groups. A test checks that instead.
     pub(crate) fn read_built_in(bytes: &[u8]) -> Result<VerifyingKey, KeyError> {
         VerifyingKey::read_with(bytes, Validate::No)
     }
@@ -95,8 +96,8 @@ impl VerifyingKey {
         Ok(VerifyingKey { alpha, beta, delta, constant, factor })
     }
 
-    /// Whether `proof` is one about `public`. Points are checked to be in their groups. Cost: some
-    /// 1.5 ms.
+    /// Returns whether `proof` is valid for the public input `public`. This also checks that the
+    /// proof's points are in their groups, and takes about 1.5 ms.
     #[must_use]
     pub fn verify(&self, proof: &[u8; PROOF_BYTES], public: Fr) -> bool {
         let rest = &mut proof.as_slice();
@@ -106,11 +107,13 @@ impl VerifyingKey {
             return false;
         };
         let value: G1Projective = self.factor.mul_bigint(public.into_bigint()) + self.constant;
-        // e(A, B) = e(alpha, beta) e(value, gamma) e(C, delta), with everything on one side.
+        // Check e(A, B) = e(alpha, beta) e(value, gamma) e(C, delta), with all pairings moved to
+        // one side.
         let left: Vec<G1Affine> = [a, -self.alpha, (-value).into_affine(), -c].into();
         let right = [b, self.beta, G2Affine::generator(), self.delta];
         let product = Bn254::multi_miller_loop(left, right);
-        // The group is written additively: its zero is 1 in the field.
+        // The library writes the target group additively, so `is_zero` tests for the field
+        // element 1.
         Bn254::final_exponentiation(product).is_some_and(|output| output.is_zero())
     }
 }

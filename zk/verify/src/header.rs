@@ -1,10 +1,17 @@
-//! A shard's snapshot header.
+//! Decodes a shard's snapshot header, and computes its leaf in the Merkle tree of a global cut.
 //!
-//! Bytes: network (u32), shard (level u8, index u32), epoch (u64), predecessor (32), S (32), supply
-//! (u64), vector (32), Lamport (u64), dense time (u64, u32, u8, u32), committee (32), next
-//! committee (32), rules (u16), more (32), number of levels (u32), a level's two entries (u128,
-//! u128, u64 each), links (32). Numbers are little endian; committee, next committee and more are
-//! field elements, big endian.
+//! The bytes are, in this order:
+//!
+//! - the network (u32), the shard (level u8, index u32) and the epoch (u64);
+//! - the predecessor's digest (32), the state root S (32) and the supply (u64);
+//! - the vector clock (32), the Lamport clock (u64) and the dense time (u64, u32, u8, u32);
+//! - the committee (32), the next committee (32), the rules (u16) and the reserved field `more`
+//!   (32);
+//! - the number of levels (u32), and two entries for each level (u128, u128, u64 each);
+//! - the digest of the epoch's changes to links between shards (32).
+//!
+//! Numbers are little endian. The two committees and `more` are field elements, which are big
+//! endian.
 
 use crate::poseidon::Poseidon;
 use crate::read::{Malformed, Rest, element, halves, hash};
@@ -12,44 +19,45 @@ use alloc::vec::Vec;
 use ark_bn254::Fr;
 use ark_ff::AdditiveGroup as _;
 
-/// BLAKE3 derive-key context of a header.
+/// The BLAKE3 derive-key context for a header's digest.
 const CONTEXT: &str = "smt 2026-11-20 snapshot header";
-/// Deepest hierarchy.
+/// The most levels that a hierarchy of shards can have.
 const LEVEL_MAX: u8 = 9;
-/// Stands before the fields of a leaf.
+/// The domain tag that precedes the fields in a leaf's hash.
 const TAG: u128 = u128::from_be_bytes(*b"\0\0\0\0\0\0smt header");
 
-/// Money since genesis, for each of the two sibling triangles at each level, the nearest level
-/// first.
+/// The money that a shard has sent or received since genesis. There is one sum for each of the two
+/// sibling triangles at each level, with the nearest level first.
 type Flows = [[u128; 2]; LEVEL_MAX as usize];
 
 /// The fields of a header that a light client uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Header {
-    /// Number of the network.
+    /// The network's id.
     pub network: u32,
-    /// The network has 3^level shards.
+    /// The number of levels in the hierarchy. The network has 3^level shards.
     pub level: u8,
     /// Index of the shard.
     pub index: u32,
     /// The epoch.
     pub epoch: u64,
-    /// Time of the cut, microseconds since the Unix epoch; 0 at genesis.
+    /// The time of the cut in microseconds since the Unix epoch, or 0 at genesis.
     pub time_us: u64,
     pub(crate) state: [u8; 32],
     pub(crate) supply: u64,
     pub(crate) sent: Flows,
     pub(crate) received: Flows,
-    /// The committee that signs this header.
+    /// The hash of the committee that signs this header.
     pub(crate) committee: Fr,
-    /// The committee that signs the next one.
+    /// The hash of the committee that signs the next header.
     pub(crate) next: Fr,
-    /// What ed25519 keys sign.
+    /// The header's digest, which replicas sign with their ed25519 keys.
     pub(crate) digest: [u8; 32],
 }
 
 impl Header {
-    /// Fills the places of a `Step` for which the network has no shards.
+    /// The placeholder header that fills a `Step`'s unused places if the network has fewer shards
+    /// than the circuit.
     pub(crate) const PADDING: Header = Header {
         network: 0,
         level: 0,
@@ -82,7 +90,7 @@ impl Header {
             return Err(Malformed("a header with other levels than its shard"));
         }
         let (mut sent, mut received) = (Flows::default(), Flows::default());
-        // The bytes begin with the farthest level.
+        // The encoding lists the farthest level first, while `Flows` lists the nearest first.
         for distance in (0..usize::from(level)).rev() {
             for sibling in 0..2 {
                 (sent[distance][sibling], received[distance][sibling], _) =
@@ -107,8 +115,11 @@ impl Header {
         })
     }
 
-    /// The header's leaf in a cut. Its tag and width differ from those of the nodes above it, so
-    /// neither passes for the other. It names the shard's level, so a path has only one length.
+    /// Computes the header's leaf in the Merkle tree of a global cut.
+    ///
+    /// A leaf's tag and its number of inputs differ from those of inner nodes, so neither can be
+    /// passed off as the other. The leaf includes the shard's level, which fixes the length of its
+    /// Merkle path.
     pub(crate) fn leaf(&self, poseidon: &mut Poseidon) -> Fr {
         let pairs = self.sent.iter().flatten().zip(self.received.iter().flatten());
         let flows: Vec<Fr> =

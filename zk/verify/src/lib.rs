@@ -1,37 +1,40 @@
-//! The light client: with a genesis hash alone it checks a network's state, and an account, a
-//! payment or a shared object in it.
+//! The light client. Given only a genesis hash, it verifies a network's state, and an account, a
+//! payment or a shared object in that state.
 //!
 //! A **file** is a [`ProofFile`] (326 bytes: version, state, proof, opening). It may be followed by
-//! the path of an account, a payment or a value in a shared object's state ([`path`] has the
-//! bytes). [`verify_under`] checks that the genesis hash commits to the keys and that the proof
-//! holds under them, and follows the path from the proven root. So the keys may come from anybody.
-//! [`Path::follows`] checks that a file continues an earlier one, and [`audit()`] compares what
-//! several files have shown of one account.
+//! a **path**, the Merkle proof of an account, a payment or a value in a shared object's state. The
+//! module [`path`] documents its bytes.
+//!
+//! [`verify_under`] checks that the genesis hash commits to the verifying keys and that the proof
+//! is valid under them, and then follows the path from the proven root. So the keys may come from
+//! an untrusted source. [`Path::follows`] checks that a file continues an earlier one, and
+//! [`audit()`] compares several files about one account.
 //!
 //! **Development networks** are proven under built-in keys, see [`verify_development`]. Anybody can
-//! run their set-up again and prove anything, so these proofs protect nobody.
+//! repeat their setup and prove anything, so these proofs protect nobody.
 //!
 //! The global proof shows that each shard's committee has signed its state, and that the totals
-//! which they declare add up. It proves no single payment or call. Genesis names the first
-//! committees, and each header names the next one. Balances add up to a shard's supply on the way
-//! to each account shown, so accounts shown under one proof never have more together than there is.
+//! which the committees declare add up. It does not prove individual payments or calls. Genesis
+//! names the first committees, and each header names the next one. An account's path also shows
+//! that the balances along it add up to the shard's supply. So the accounts that are shown under
+//! one proof never hold more money together than exists.
 //!
 //! A file with a path has **two dates**: that of its shard's header, and that of the proof's oldest
-//! header. The totals are only as recent as the second, so a file is refused if its dates are
-//! further apart than a [`MaxGap`]. What a file does not show:
+//! header. The totals are only as recent as the second date, so a file is refused if its dates are
+//! further apart than a [`MaxGap`].
 //!
-//! - that the state is recent, or the only one. Anybody can start a proof from any earlier proof,
-//!   and keep the old header of any shard. So a higher sum of epochs means nothing, and a file is
-//!   only as recent as its dates say. A committee that signs two histories (among three, one
-//!   replica that signs both is enough) can have both proven. A reader who keeps files detects that
-//!   with a [link].
-//! - that payers signed their payments, which is what the committees vouch for, and what a
-//!   payment's path shows of that one.
+//! A file has two limits:
 //!
-//! It shares only the trie's format (smt-trie-proof) with the node, so it is an independent
-//! implementation.
+//! - It does not show that the state is recent, or that it is the only one. Anybody can start a
+//!   proof from any earlier proof, and keep the old header of any shard. So a higher sum of epochs
+//!   means nothing, and a file is only as recent as its dates. A committee that signs two histories
+//!   can have both proven, and in a committee of three, one replica that signs both is enough. A
+//!   client that keeps its files detects such a fork with a [link].
+//! - It does not show that payers have signed their payments, for which the committees vouch. Only
+//!   a payment's path shows the signature of that one payment.
 //!
-//! Without std (it needs an allocator), so that it also compiles to WASM.
+//! This crate shares only the trie's format (smt-trie-proof) with the node, so it is an independent
+//! implementation. It needs an allocator but not std, so it also compiles to WebAssembly.
 #![no_std]
 #![allow(
     clippy::arithmetic_side_effects,
@@ -78,8 +81,8 @@ pub use state::{
 use poseidon::Poseidon;
 use read::Rest;
 
-/// Longest file: the deepest path and the longest value, with a link over all hand-overs that a
-/// shard of nine replicas can have.
+/// The size limit for a file, in bytes. It fits the deepest path with the longest value, and a link
+/// over all hand-overs that a shard of nine replicas can have.
 pub const FILE_BYTES_MAX: usize = 1 << 20;
 
 /// What a valid file proves.
@@ -88,9 +91,9 @@ pub const FILE_BYTES_MAX: usize = 1 << 20;
 pub struct Verified {
     /// The network's state.
     pub state: State,
-    /// The date of the file, microseconds since the Unix epoch; 0 for genesis. It is the time of
-    /// the header in the path, or else of the oldest header. The sums of money are only as recent
-    /// as [`State::oldest_us`], so report both.
+    /// The date of the file in microseconds since the Unix epoch, or 0 for genesis. This is the
+    /// time of the header in the path, or of the proof's oldest header if the file has no path. The
+    /// sums of money are only as recent as [`State::oldest_us`], so report both dates to the user.
     pub time_us: u64,
     /// The file's path, if it has one.
     pub path: Option<Path>,
@@ -100,42 +103,45 @@ pub struct Verified {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Refused {
-    /// The bytes.
+    /// The proof file cannot be decoded.
     #[error("the proof file is {0}")]
     Malformed(#[from] Malformed),
-    /// Another network.
+    /// The proof is about another network.
     #[error("the proof is about another genesis")]
     Genesis,
-    /// The state names another key than the one at hand, or no built-in one.
+    /// The file names keys other than the given ones, or, for a development network, keys that are
+    /// not built in.
     #[error("the proof needs another verifying key")]
     OtherKey,
-    /// The genesis hash is not made of what the file says, the key among it.
+    /// The values in the file, which include the hash of the keys, do not hash to the genesis hash.
     #[error("the genesis hash does not commit to the key of the proof")]
     Opening,
-    /// The proof.
+    /// The Groth16 proof is invalid.
     #[error("the proof does not verify")]
     Proof,
-    /// The path.
+    /// The path after the proof is invalid.
     #[error(transparent)]
     Path(#[from] PathError),
-    /// The file is valid, but its dates are further apart than the [`MaxGap`]. A shard that has
-    /// stopped causes this too.
+    /// The file is valid, but its two dates are further apart than the [`MaxGap`]. This also
+    /// happens without an attack, if a shard has stopped.
     #[error(
         "its shard's header is of {time_us} µs since 1970, but the proof's oldest header of \
          {oldest_us} µs"
     )]
     Gap {
-        /// The time of the header in the path.
+        /// The time of the header in the path, in microseconds since the Unix epoch.
         time_us: u64,
-        /// The time of the proof's oldest header; 0 for genesis.
+        /// The time of the proof's oldest header in microseconds since the Unix epoch, or 0 for
+        /// genesis.
         oldest_us: u64,
-        /// The largest gap that was allowed.
+        /// The largest gap that was allowed, in microseconds.
         max_us: u64,
     },
 }
 
-/// Checks a file for the development network with this genesis hash, under the built-in key that it
-/// names. **Anybody can forge such a file.** Cost: some 3 ms, and a millisecond more for a path.
+/// Verifies a file for the development network with this genesis hash, under the built-in key that
+/// the file names. **Anybody can forge such a file.** This takes about 3 ms, and a millisecond more
+/// for a path.
 ///
 /// # Errors
 /// [`Refused`].
@@ -143,7 +149,8 @@ pub fn verify_development(file: &[u8], genesis: &[u8; 32]) -> Result<Verified, R
     verify_development_within(file, genesis, MaxGap::DEFAULT)
 }
 
-/// As [`verify_development`], with another limit on the gap between the file's dates.
+/// Works like [`verify_development`], with `max_gap` as the limit on the gap between the file's two
+/// dates.
 ///
 /// # Errors
 /// [`Refused`].
@@ -154,13 +161,13 @@ pub fn verify_development_within(
 ) -> Result<Verified, Refused> {
     let state = ProofFile::read(&mut Rest(file))?.state;
     let circuit = top_circuit(&state.keys).ok_or(Refused::OtherKey)?;
-    // Built-in keys are checked by a test.
+    // Skip the validation of the key's points, because a test validates the built-in keys.
     let key = VerifyingKey::read_built_in(circuit.key).map_err(|_| Refused::OtherKey)?;
     verify_under_within(&key, &state.keys, file, genesis, max_gap)
 }
 
-/// Checks a path, the part of a file behind its proof file, against the global root of a state that
-/// has been proven. It compares no dates.
+/// Verifies a path, the part of a file that follows the proof, against a global root that the
+/// caller has already verified. This does not check the gap between the file's dates.
 ///
 /// # Errors
 /// [`PathError`].
@@ -168,12 +175,13 @@ pub fn verify_path(path: &[u8], global_root: &[u8; 32]) -> Result<Path, PathErro
     path::verify(Rest(path), global_root, &mut Poseidon::default())
 }
 
-/// Checks a file for the network with this genesis hash. Cost: some 3 ms, and a millisecond more
-/// for a path.
+/// Verifies a file for the network with this genesis hash. This takes about 3 ms, and a millisecond
+/// more for a path.
 ///
-/// `top` is the key of `Join` if the network has one, and else that of `Step`. `keys` is the hash
-/// of both, as in [`State::keys`]. The caller computes it from the keys, or takes `top` from a
-/// genesis file that it has checked against the genesis hash.
+/// `top` is the verifying key of `Join` if the network has one, and otherwise that of `Step`.
+/// `keys` is the hash of both keys, as in [`State::keys`]. The caller must make sure that the two
+/// belong together: either compute `keys` from the keys, or take `top` from a genesis file that has
+/// been checked against the genesis hash.
 ///
 /// # Errors
 /// [`Refused`].
@@ -186,7 +194,8 @@ pub fn verify_under(
     verify_under_within(top, keys, file, genesis, MaxGap::DEFAULT)
 }
 
-/// As [`verify_under`], with another limit on the gap between the file's dates.
+/// Works like [`verify_under`], with `max_gap` as the limit on the gap between the file's two
+/// dates.
 ///
 /// # Errors
 /// [`Refused`].

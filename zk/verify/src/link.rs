@@ -1,23 +1,28 @@
-//! Links: evidence that a shard's state continues an earlier one.
+//! Verifies *links*, which are evidence that a shard's state continues an earlier one.
 //!
-//! A proof cannot show this, because anybody can start a proof from any earlier proof. So a reader
-//! keeps a file, and asks that the next file has a link to it. A link shows two things:
+//! A recursive proof cannot show this, because anybody can start a proof from any earlier proof. So
+//! a client keeps a proof file, and requires the next file to have a link to it. A shard's
+//! *history* is a Merkle log with one entry per epoch. A link shows two things:
 //!
-//! - The later history begins with the earlier one. So no payment or operation of the earlier state
-//!   is missing. Payments from other shards are in their payers' histories; here the headers show
-//!   only that no sum of money sent or received has fallen.
-//! - The later committee descends from the earlier one by signed hand-overs. So keys that were
-//!   replaced before the earlier state are useless, even though they can sign headers that have a
-//!   valid proof.
+//! - The later history begins with the earlier one, so no payment or operation of the earlier state
+//!   is missing. Payments from other shards are recorded in their payers' histories. For those, the
+//!   headers show only that no total of money sent or received has decreased.
+//! - The later committee descends from the earlier one through signed hand-overs. So keys that were
+//!   replaced before the earlier state are useless to an attacker, even though headers signed with
+//!   them can have a valid proof.
 //!
-//! Bytes: root hash of the earlier history (32), of the later one (32), the consistency proof
-//! (length u16, then the proof in the encoding of smt-trie-proof), and to the end the hand-overs,
-//! oldest first.
+//! A link's bytes are the root hash of the earlier history (32), that of the later history (32),
+//! the consistency proof (length u16, then the proof in the encoding of smt-trie-proof), and up to
+//! the end the hand-overs, oldest first.
 //!
-//! A hand-over: closing header; first epoch of the committee that it closes (u64); number of
-//! members (u32) and the record of each (192, which begin with the ed25519 key); x and y of each
-//! member's BabyJubJub key (32 each, big endian); a quorum of signatures by ascending signers
-//! (member u8, ed25519 signature 64).
+//! A hand-over's bytes are:
+//!
+//! - the closing header;
+//! - the first epoch of the committee that it closes (u64);
+//! - the number of members (u32), and each member's record (192), which begins with its ed25519
+//!   key;
+//! - x and y of each member's BabyJubJub key (32 each, big endian);
+//! - a quorum of signatures, ordered by signer (member u8, ed25519 signature 64).
 
 use crate::header::Header;
 use crate::path_error::PathError;
@@ -29,54 +34,55 @@ use alloc::vec::Vec;
 use ark_bn254::Fr;
 use smt_trie_proof::{ConsistencyProof, HistoryRoot};
 
-/// BLAKE3 derive-key context of a committee.
+/// The BLAKE3 derive-key context for a committee's digest.
 const COMMITTEE: &str = "smt 2026-11-20 committee";
-/// Bytes of a member's record.
+/// The size of a committee member's record, in bytes.
 const MEMBER_BYTES: usize = 192;
-/// Largest committee.
+/// The most members that a committee can have.
 const MEMBERS_MAX: usize = 27;
-/// Most hand-overs in the life of a shard.
+/// The most hand-overs that a shard can have in its lifetime.
 const HAND_OVERS_MAX: usize = 256;
 
 /// Why a file does not continue an earlier one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum LinkError {
-    /// Histories of two shards have nothing to do with each other.
+    /// The files are about different shards, whose histories are unrelated.
     #[error("the files are about different shards")]
     Shard,
-    /// The later file has the earlier state.
+    /// The supposedly later file has an older epoch than the earlier file.
     #[error(
         "it shows epoch {epoch} of the shard, but the earlier file already shows epoch {earlier}"
     )]
     Older {
-        /// Of the earlier file.
+        /// The epoch of the earlier file.
         earlier: u64,
-        /// Of this one.
+        /// The epoch of the supposedly later file.
         epoch: u64,
     },
-    /// There is no link, or it starts at another epoch.
+    /// The file has no link, or its link does not start at the earlier file's epoch.
     #[error("it has no link to epoch {0} of the shard; fetch it with --after and the earlier file")]
     Missing(u64),
-    /// There is one header of an epoch.
+    /// The files have different headers for the same epoch, so the shard has forked.
     #[error("the files have different headers of epoch {0}: the shard has forked")]
     Header(u64),
-    /// There is one history up to an epoch.
+    /// The files have different histories up to this epoch, so the shard has forked.
     #[error(
         "its history up to epoch {0} differs from that of the earlier file: the shard has forked"
     )]
     History(u64),
-    /// Money that has arrived stays counted.
+    /// A total of money received has decreased since this epoch, so the shard has forked.
     #[error(
         "it lacks money that the shard had received from others by epoch {0}: the shard has forked"
     )]
     Credits(u64),
-    /// Money that has left stays counted.
+    /// A total of money sent has decreased since this epoch, so the shard has forked.
     #[error(
         "it takes back money that the shard had sent to others by epoch {0}: the shard has forked"
     )]
     Debits(u64),
-    /// The keys that signed the later state are not those that the earlier one has appointed.
+    /// The committee that signed the later state does not descend from the one that the earlier
+    /// state has appointed.
     #[error(
         "no hand-overs lead from the committee of the earlier file to the committee that signed \
          this one"
@@ -84,18 +90,19 @@ pub enum LinkError {
     Committee,
 }
 
-/// The state that a valid link starts from.
+/// The earlier state from which a verified link starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Link {
     pub(crate) epoch: u64,
-    /// The history's commitment.
+    /// The commitment to the shard's history up to `epoch`.
     pub(crate) history: [u8; 32],
-    /// The committee that signs the epoch after it.
+    /// The hash of the committee that signs the epoch after `epoch`.
     pub(crate) next: Fr,
 }
 
 impl Link {
-    /// Checks that a link ends at `header`, whose state has this commitment to its `history`.
+    /// Verifies that the link in `rest` ends at `header`, and returns the state from which it
+    /// starts. `history` is the commitment to the history in that header's state.
     pub(crate) fn verify(
         mut rest: Rest<'_>,
         header: &Header,
@@ -106,7 +113,7 @@ impl Link {
         let length = usize::from(rest.u16()?);
         let proof = ConsistencyProof::decode(rest.take(length)?)
             .map_err(|_| Malformed("no consistency proof"))?;
-        // A history has one entry for each epoch.
+        // A history has one entry for each epoch, so its size equals the epoch.
         let (old, new) = (
             HistoryRoot { size: proof.old_size(), hash: old },
             HistoryRoot { size: header.epoch, hash: new },
@@ -135,7 +142,8 @@ impl Link {
     }
 }
 
-/// Reads a hand-over, and checks that the committee which its header names has signed it.
+/// Reads a hand-over and returns its closing header, after verifying that a quorum of the committee
+/// named in that header has signed it.
 fn closing_header(rest: &mut Rest<'_>, poseidon: &mut Poseidon) -> Result<Header, PathError> {
     let header = Header::read(rest)?;
     let start = *rest;
@@ -145,8 +153,9 @@ fn closing_header(rest: &mut Rest<'_>, poseidon: &mut Poseidon) -> Result<Header
     let (members, _) = rest.take(size * MEMBER_BYTES)?.as_chunks::<MEMBER_BYTES>();
     let shard =
         [&header.network.to_le_bytes()[..], &[header.level], &header.index.to_le_bytes()].concat();
-    // The coordinates only open the hash. The digest binds the ed25519 keys, which are the ones
-    // used here.
+    // Signatures are verified with the ed25519 keys in the members' records. The committee's hash
+    // covers the digest of these records, so the keys are authentic if that hash matches. The
+    // BabyJubJub coordinates are needed only to recompute the hash.
     let mut fields = Vec::from(halves(&hash(COMMITTEE, &[&shard, rest.since(start)])));
     for _ in 0..2 * size {
         fields.push(element(&rest.array()?)?);

@@ -1,7 +1,12 @@
-//! A piece of a shared object's state, or its absence, in a shard's state.
+//! Verifies the last part of a path to a value in a shared object's state. A *path* is a Merkle
+//! proof from a proven root. This part shows the value, or shows that it is absent.
 //!
-//! Bytes: object (32), key (length u16, then the key), value (0, or 1, length u32 and the value),
-//! and to the end the object trie's proof in its own encoding (smt-trie-proof).
+//! The bytes are, in this order:
+//!
+//! - the object's address (32);
+//! - the key (length u16, then the key);
+//! - the byte 0 if the value is absent, and otherwise the byte 1, a length (u32) and the value;
+//! - in all remaining bytes, the proof in the object trie, in the encoding of smt-trie-proof.
 
 use crate::path_error::PathError;
 use crate::read::{Malformed, Rest, hash};
@@ -9,22 +14,22 @@ use crate::shard::State;
 use alloc::vec::Vec;
 use smt_trie_proof::{Proof, Root};
 
-/// BLAKE3 derive-key context of a key in the object trie.
+/// The BLAKE3 derive-key context for a key in the object trie.
 const KEY_CONTEXT: &str = "smt 2026-12-22 object key";
-/// The same of what stands for a value.
+/// The BLAKE3 derive-key context for the hash that the object trie stores in place of a value.
 const VALUE_CONTEXT: &str = "smt 2026-12-22 object value";
 
-/// What a path has shown of an object.
+/// One entry of a shared object's state, as a verified path proves it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct ObjectEntry {
     /// The object's address.
     pub object: [u8; 32],
-    /// Epoch of the shard's header.
+    /// The epoch of the shard's header that the path goes through.
     pub epoch: u64,
     /// The key in the object's state.
     pub key: Vec<u8>,
-    /// The value; none if there was none.
+    /// The value, or `None` if the object has no value under this key.
     pub value: Option<Vec<u8>>,
 }
 

@@ -1,14 +1,19 @@
-//! Paths from a proven global root to a header, from there to its shard's state, and on to an
-//! account, a payment or a shared object.
+//! Verifies *paths*. A path is a Merkle proof that leads from a proven global root to a shard's
+//! header, from there to the shard's state, and on to an account, a payment or a shared object.
 //!
-//! Bytes: kind (1: an [account](mod@crate::account), 2: a [payment](mod@crate::payment), 3: a value
-//! in an [object](mod@crate::object)'s state), [header](mod@crate::header), siblings of the
-//! header's leaf (two of 32 bytes a level, the leaf's level first), what S is the hash of beside
-//! the account trie's sum, which is the header's supply (roots of accounts, outbox, cursors,
-//! history and objects, 32 each; end of the log: position u64, entry 32), and then what the kind
-//! has.
+//! The bytes are, in this order:
 //!
-//! A [link](mod@crate::link) may stand before the path: the byte 5, its length (u32) and its bytes.
+//! - the kind: 1 for an [account](mod@crate::account), 2 for a [payment](mod@crate::payment), and 3
+//!   for a value in an [object](mod@crate::object)'s state;
+//! - the [header](mod@crate::header);
+//! - the siblings of the header's leaf, two of 32 bytes for each level, beginning at the leaf;
+//! - the inputs of the state root S: the roots of accounts, outbox, cursors, history and objects
+//!   (32 each), and the end of the log (position u64, entry 32). The account trie's sum is left
+//!   out, because it is the header's supply;
+//! - the bytes that are specific to the kind.
+//!
+//! A [link](mod@crate::link) to an earlier state may precede the path. It is encoded as the byte 5,
+//! its length (u32) and its bytes.
 
 use crate::account::Account;
 use crate::header::Header;
@@ -20,26 +25,26 @@ use crate::poseidon::Poseidon;
 use crate::read::{Malformed, Rest};
 use crate::shard::State;
 
-/// First byte of a link.
+/// The first byte of a path that begins with a link.
 const LINK: u8 = 5;
 
-/// A valid path.
+/// A verified path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct Path {
-    /// The header that it goes through. Its time is the date of what is shown; other shards'
-    /// headers in the proof may be much newer.
+    /// The shard's header that the path goes through. Its time is the date of `shown`. The headers
+    /// of other shards in the same proof may be much newer.
     pub header: Header,
-    /// What is at its end.
+    /// The account, payment or value at the end of the path.
     pub shown: Shown,
-    /// The history's commitment.
+    /// The commitment to the shard's history in this state.
     history: [u8; 32],
     link: Option<Link>,
 }
 
 impl Path {
-    /// Checks that this state is that of `earlier`, or continues it. Both must have been verified
-    /// under one genesis hash.
+    /// Checks that this path's state equals that of `earlier`, or continues it. Both paths must
+    /// have been verified under the same genesis hash.
     ///
     /// # Errors
     /// [`LinkError`].
@@ -61,8 +66,8 @@ impl Path {
         if link.history != earlier.history {
             return Err(LinkError::History(old.epoch));
         }
-        // A header may claim less received or sent money than its own history shows, so the totals
-        // are compared too.
+        // A dishonest header could claim less money received or sent than its own history shows, so
+        // compare the totals too.
         if new
             .received
             .iter()
@@ -82,7 +87,7 @@ impl Path {
     }
 }
 
-/// What a path has shown.
+/// The item that a path proves.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub enum Shown {
@@ -95,26 +100,26 @@ pub enum Shown {
 }
 
 impl Shown {
-    /// The account, if that is what was shown.
+    /// Returns the account, or `None` if the path proves something else.
     #[must_use]
     pub fn account(self) -> Option<Account> {
         if let Shown::Account(account) = self { Some(account) } else { None }
     }
 
-    /// The payment, if that is what was shown.
+    /// Returns the payment, or `None` if the path proves something else.
     #[must_use]
     pub fn payment(self) -> Option<Payment> {
         if let Shown::Payment(payment) = self { Some(payment) } else { None }
     }
 
-    /// The value in an object's state, if that is what was shown.
+    /// Returns the entry of an object's state, or `None` if the path proves something else.
     #[must_use]
     pub fn object(self) -> Option<ObjectEntry> {
         if let Shown::Object(entry) = self { Some(entry) } else { None }
     }
 }
 
-/// Checks a path, and its link if it has one, against a global root.
+/// Verifies a path against a global root, along with its link if it has one.
 pub(crate) fn verify(
     mut rest: Rest<'_>,
     global_root: &[u8; 32],

@@ -1,34 +1,37 @@
-//! Why a path is refused.
+//! The errors of verifying a *path*, the Merkle proof from a proven global root to an account, a
+//! payment or an object's value.
 
 use crate::read::Malformed;
 
-/// Why what a path says is not in the proven state.
+/// The reason why a path is refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum PathError {
-    /// The bytes.
+    /// The path cannot be decoded.
     #[error("the path is {0}")]
     Malformed(#[from] Malformed),
-    /// The header is not in the cut.
+    /// The header is not part of the proven global cut.
     #[error("the header does not lead to the proven root")]
     Root,
-    /// The account, the payer or the object lives in another shard, so this one says nothing about
-    /// it.
+    /// The account, the payer or the object lives in another shard, so this shard's state proves
+    /// nothing about it.
     #[error("the account or object lives in another shard than the header's")]
     Shard,
-    /// The roots are not those of the header.
+    /// The roots in the path do not hash to the header's state root.
     #[error("the roots do not hash to the state in the header")]
     State,
-    /// The trie's proof; of accounts, also if its sum is not the header's supply.
+    /// The trie proof is invalid. For an account, this includes a trie whose sum is not the
+    /// header's supply.
     #[error("the trie's proof does not lead to the root in the shard's state")]
     Trie,
-    /// Balances do not add up to the supply on the way to the account.
+    /// The sums on the way to the account do not add up to the shard's supply.
     #[error("the path does not show that balances add up to the shard's supply")]
     Sums,
-    /// Another network's payment, or the payer has not signed it.
+    /// The payment belongs to another network, or its payer has not signed it.
     #[error("the payer has not signed this payment for this network")]
     Signature,
-    /// The payment is not among those of its epoch, or these are not in the shard's history.
+    /// The payment is not among the payments of its epoch, or that epoch's payments are not in the
+    /// shard's history.
     #[error("the payment is not in the shard's history")]
     History,
     /// The link's consistency proof does not end at the shard's history.

@@ -1,12 +1,21 @@
-//! A payment in a shard's history: signed by its payer, and among the transactions of an epoch.
+//! Verifies the last part of a path to a payment. A *path* is a Merkle proof from a proven root.
 //!
-//! Bytes: signed payment, epoch (u64), number of the epoch's transactions (u32), root of their trie
-//! (32), the epoch's position in the history (length u16, then the proof) and to the end the trie's
-//! proof of the slot, both in their own encoding (smt-trie-proof).
+//! The payer must have signed the payment, and the payment must be in the trie of an epoch's
+//! transactions. That trie's root must be in the shard's *history*, a Merkle log with one entry per
+//! epoch.
 //!
-//! A signed payment: network (u32), payer's key (32), seq (u64), payee (32), amount (u64), memo
-//! (length u32, at most 64 bytes unless it is a call), after (u64), signature (64). Numbers are
-//! little endian.
+//! The bytes are, in this order:
+//!
+//! - the signed payment;
+//! - the epoch (u64), the number of its transactions (u32), and the root of their trie (32);
+//! - the proof of the epoch's entry in the history (length u16, then the proof);
+//! - in all remaining bytes, the trie proof of the payment's slot.
+//!
+//! Both proofs are in the encoding of smt-trie-proof.
+//!
+//! A signed payment consists of the network (u32), the payer's key (32), the seq (u64), the payee
+//! (32), the amount (u64), the memo (length u32, then at most 64 bytes unless it is a call), the
+//! field `after` (u64) and the signature (64). Numbers are little endian.
 
 use crate::path_error::PathError;
 use crate::read::{Malformed, Rest, hash};
@@ -14,37 +23,39 @@ use crate::shard::{State, history_commitment};
 use crate::signature::is_signed;
 use smt_trie_proof::{InclusionProof, Proof, Root};
 
-/// BLAKE3 derive-key contexts.
+/// The BLAKE3 derive-key contexts of the hashes in a payment's path.
 const ADDRESS: &str = "smt 2026-11-20 account address";
 const PAYMENT: &str = "smt 2026-11-20 payment";
 const TRANSACTION_KEY: &str = "smt 2026-11-20 transaction key";
 const EPOCH_TRANSACTIONS: &str = "smt 2026-11-20 epoch transactions";
 
-/// Longest plain memo.
+/// The size limit for a plain memo, in bytes.
 const MEMO_MAX: usize = 64;
 
-/// Longest memo that calls a method of an object. It begins with the byte 0xFF.
+/// The size limit for a memo that calls an object's method, in bytes. Such a memo begins with the
+/// byte 0xFF.
 const CALL_MAX: usize = 1029;
 
-/// What a path has shown of a payment.
+/// A payment, as a verified path proves it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct Payment {
-    /// What the payer has signed.
+    /// The payment's id, which is the digest that the payer has signed.
     pub id: [u8; 32],
     /// Address of the payer.
     pub payer: [u8; 32],
-    /// Its number among the payer's payments.
+    /// The payment's number among the payer's payments.
     pub seq: u64,
     /// Address of the payee.
     pub payee: [u8; 32],
-    /// Base units.
+    /// The amount, in base units.
     pub amount: u64,
-    /// Epoch of the payer's shard that has it.
+    /// The epoch of the payer's shard that contains the payment.
     pub epoch: u64,
 }
 
-/// The second half of an object's address is the complement of the first.
+/// Returns whether `address` belongs to an object. The second half of such an address is the
+/// bitwise complement of the first.
 fn is_object(address: &[u8; 32]) -> bool {
     address.iter().zip(address.iter().skip(16)).all(|(first, second)| *first == !*second)
 }
@@ -78,7 +89,7 @@ impl Payment {
             .map_err(|_| Malformed("no proof of a history"))?;
         let entry =
             hash(EPOCH_TRANSACTIONS, &[&epoch.to_le_bytes(), &transactions, &count.to_le_bytes()]);
-        // The first epoch is entry 0, and each has one.
+        // The history has one entry for each epoch, and epoch 1 is at index 0.
         let is_its_place =
             history.index().checked_add(1) == Some(epoch) && history.size() == state.header.epoch;
         if !is_its_place || history_commitment(&history.root(&entry)) != state.history {
@@ -88,7 +99,8 @@ impl Payment {
         let proof = Proof::decode(rest.0).map_err(|_| Malformed("no trie proof"))?;
         let root = Root { hash: transactions, sum: 0 };
         let kept = proof.verify(&root, &slot).map_err(|_| PathError::History)?;
-        // A slot that was passed without a payment has 1 alone.
+        // A slot with a payment holds the byte 0 followed by the payment's id. A void slot holds
+        // only the byte 1.
         if kept.value().and_then(|value| value.strip_prefix(&[0])) != Some(&id) {
             return Err(PathError::History);
         }

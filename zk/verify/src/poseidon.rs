@@ -1,8 +1,9 @@
-//! Poseidon over the scalar field of BN254 with circom's parameters, from its definition alone.
+//! Poseidon over the scalar field of BN254 with circom's parameters, implemented directly from its
+//! definition.
 //!
-//! x^5, 8 full rounds, and as many partial ones as the width asks for. Round constants and matrix
-//! are drawn from the Grain LFSR as the paper's appendix says, so no table is carried along.
-//! Source: Grassi et al., "Poseidon" (2021), appendix E.
+//! The S-box is x^5. There are 8 full rounds, and the number of partial rounds depends on the
+//! state's width. The round constants and the matrix are generated with the Grain LFSR, so this
+//! crate needs no table of them. Source: Grassi et al., "Poseidon" (2021), appendix E.
 
 use alloc::vec::Vec;
 use ark_bn254::Fr;
@@ -10,17 +11,18 @@ use ark_ff::{
     AdditiveGroup as _, BigInt, Field as _, PrimeField as _, serial_batch_inversion_and_mul,
 };
 
-/// Full rounds, half of them before the partial ones.
+/// The number of full rounds. Half of them come before the partial rounds, and half after.
 const FULL: usize = 8;
-/// Partial rounds of a state of 2, 3, … elements.
+/// The number of partial rounds for a state of 2, 3, … elements.
 const PARTIAL: [usize; 12] = [56, 57, 56, 60, 60, 63, 64, 63, 60, 66, 60, 65];
-/// Elements that one hash takes at most.
+/// The most elements that one hash takes.
 const INPUTS_MAX: usize = 12;
-/// Bits of a drawn number.
+/// The size in bits of a number that is drawn from the LFSR.
 const BITS: u32 = 254;
 
-/// What self-shrinking leaves of eight bits, the oldest lowest: how many, and themselves, the
-/// oldest highest.
+/// A lookup table that applies self-shrinking (see `Grain`) to eight LFSR bits at once. The index
+/// is those eight bits, with the oldest as its lowest bit. An entry holds the number of bits that
+/// are output, and the output bits, with the oldest as the highest bit.
 const SHRUNK: [(u32, u64); 256] = {
     let (mut table, mut byte) = ([(0, 0); 256], 0);
     while byte < 256 {
@@ -37,12 +39,13 @@ const SHRUNK: [(u32, u64); 256] = {
     table
 };
 
-/// The Grain LFSR, self-shrunk: of two bits the second counts if the first is 1.
+/// The Grain LFSR with self-shrinking: of each pair of bits, the second is output only if the first
+/// is 1.
 struct Grain {
-    /// The next 80 bits, the oldest lowest.
+    /// The 80 bits of the shift register, with the oldest lowest.
     state: u128,
-    /// How many bits are made and not used yet, and they, the youngest lowest. Above them stand
-    /// used ones.
+    /// The number of output bits that have not been consumed yet, and a buffer that holds them with
+    /// the newest lowest. The buffer's higher bits have already been consumed.
     ready: (u32, u64),
 }
 
@@ -72,7 +75,8 @@ impl Grain {
         grain
     }
 
-    /// Sixteen new bits, of which about four are left: each depends on none younger than 18 steps.
+    /// Advances the LFSR by 16 bits, of which about four survive the shrinking. All 16 can be
+    /// computed at once, because a new bit depends only on bits that are at least 18 steps old.
     fn step(&mut self) {
         let s = self.state;
         let new = (s >> 62 ^ s >> 51 ^ s >> 38 ^ s >> 23 ^ s >> 13 ^ s) & 0xffff;
@@ -83,7 +87,7 @@ impl Grain {
         }
     }
 
-    /// The next 32 bits or fewer, highest first.
+    /// Returns the next `count` output bits, highest first. `count` must be at most 32.
     fn bits(&mut self, count: u32) -> u64 {
         while self.ready.0 < count {
             self.step();
@@ -92,7 +96,7 @@ impl Grain {
         self.ready.1 >> self.ready.0 & ((1 << count) - 1)
     }
 
-    /// A number of 254 bits, highest first.
+    /// Draws a 254-bit number, highest bit first.
     fn number(&mut self) -> BigInt<4> {
         let mut limbs = [0u64; 4];
         for (limb, high) in limbs.iter_mut().zip([32, 32, 32, BITS - 224]).rev() {
@@ -102,12 +106,13 @@ impl Grain {
     }
 }
 
-/// The permutation of one width, ready for use. Making it costs a fraction of a millisecond.
+/// The Poseidon permutation for one width, with its constants. Generating them takes a fraction of
+/// a millisecond.
 struct Permutation {
     partial: usize,
-    /// One a state element and round.
+    /// The round constants, one for each element of the state in each round.
     constants: Vec<Fr>,
-    /// Row by row.
+    /// The MDS matrix, row by row.
     matrix: Vec<Vec<Fr>>,
 }
 
@@ -117,14 +122,14 @@ impl Permutation {
         let mut grain = Grain::new(width as u64, partial as u64);
         let mut constants = Vec::with_capacity((FULL + partial) * width);
         while constants.len() < (FULL + partial) * width {
-            // What is not below the modulus is drawn again.
+            // Skip a number that is not below the modulus.
             constants.extend(Fr::from_bigint(grain.number()));
         }
-        // x_i and y_j differ for these widths, so no sum is drawn twice (the paper would draw
-        // again).
+        // The paper draws again if these numbers collide. For our widths the x_i and y_j are
+        // distinct, so the first draw is used.
         let drawn: Vec<Fr> = (0..2 * width).map(|_| reduced(grain.number())).collect();
         let (x, y) = drawn.split_at(width);
-        // Each is 1 / (x_i + y_j); one inversion serves all.
+        // The matrix has the entries 1 / (x_i + y_j), which one batch inversion computes.
         let mut elements: Vec<Fr> = x.iter().flat_map(|x| y.iter().map(move |y| *x + y)).collect();
         serial_batch_inversion_and_mul(&mut elements, &Fr::ONE);
         Permutation {
@@ -134,7 +139,7 @@ impl Permutation {
         }
     }
 
-    /// The first element after all rounds, from (0, inputs).
+    /// Permutes the state (0, inputs…), and returns the first element of the result.
     fn hash(&self, inputs: &[Fr]) -> Fr {
         let mut state = Vec::with_capacity(inputs.len() + 1);
         state.push(Fr::ZERO);
@@ -158,7 +163,8 @@ impl Permutation {
 }
 
 fn reduced(number: BigInt<4>) -> Fr {
-    // At most 2^254, which is less than two moduli.
+    // The number is below 2^254, which is less than twice the modulus, so one subtraction is
+    // enough.
     Fr::from_bigint(number).unwrap_or_else(|| {
         let mut less = number;
         ark_ff::BigInteger::sub_with_borrow(&mut less, &Fr::MODULUS);
@@ -166,19 +172,20 @@ fn reduced(number: BigInt<4>) -> Fr {
     })
 }
 
-/// Poseidon hashes, each width made when it is first needed.
+/// A Poseidon hasher that generates the permutation for each width when it is first needed.
 #[derive(Default)]
 pub(crate) struct Poseidon([Option<Permutation>; INPUTS_MAX]);
 
 impl Poseidon {
-    /// Of 1 to 12 elements.
+    /// Hashes 1 to 12 elements.
     pub(crate) fn hash(&mut self, inputs: &[Fr]) -> Fr {
         self.0[inputs.len() - 1]
             .get_or_insert_with(|| Permutation::new(inputs.len() + 1))
             .hash(inputs)
     }
 
-    /// Of a list: its length first, then the hash so far with the next up to 11 elements.
+    /// Hashes a list of any length. The running hash starts as the list's length, and is then
+    /// hashed together with each chunk of up to 11 elements.
     pub(crate) fn hash_many(&mut self, inputs: &[Fr]) -> Fr {
         let mut elements = Vec::with_capacity(INPUTS_MAX);
         inputs.chunks(INPUTS_MAX - 1).fold(Fr::from(inputs.len() as u64), |state, chunk| {

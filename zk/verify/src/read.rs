@@ -1,14 +1,14 @@
-//! Reading bytes in their one form, and hashing them.
+//! Helpers for decoding canonical bytes and for hashing them.
 
 use ark_bn254::Fr;
 use ark_ff::{BigInt, PrimeField as _};
 
-/// Bytes that are not what they should be.
+/// The error that bytes are not a valid encoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("malformed: {0}")]
 pub struct Malformed(pub(crate) &'static str);
 
-/// What is not read yet.
+/// A cursor over the bytes that have not been read yet.
 #[derive(Clone, Copy)]
 pub(crate) struct Rest<'a>(pub(crate) &'a [u8]);
 
@@ -53,7 +53,7 @@ impl<'a> Rest<'a> {
     }
 }
 
-/// BLAKE3 of several parts, one after another, under a derive-key context.
+/// Returns the BLAKE3 hash of the concatenated `parts`, under a derive-key context.
 pub(crate) fn hash(context: &str, parts: &[&[u8]]) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new_derive_key(context);
     for part in parts {
@@ -62,7 +62,7 @@ pub(crate) fn hash(context: &str, parts: &[&[u8]]) -> [u8; 32] {
     *hasher.finalize().as_bytes()
 }
 
-/// An element of the scalar field, big endian and below the modulus.
+/// Decodes a big-endian element of the scalar field. Fails unless it is below the modulus.
 pub(crate) fn element(bytes: &[u8; 32]) -> Result<Fr, Malformed> {
     let mut limbs = [0u64; 4];
     for (limb, bytes) in limbs.iter_mut().rev().zip(bytes.as_chunks::<8>().0) {
@@ -71,7 +71,7 @@ pub(crate) fn element(bytes: &[u8; 32]) -> Result<Fr, Malformed> {
     Fr::from_bigint(BigInt::new(limbs)).ok_or(Malformed("a field element is not below the modulus"))
 }
 
-/// Bytes as two elements, 16 bytes each, big endian.
+/// Splits 32 bytes into two field elements of 16 bytes each, big endian.
 pub(crate) fn halves(bytes: &[u8; 32]) -> [Fr; 2] {
     let whole = u128::from_be_bytes;
     let (high, low) = bytes.as_chunks::<16>().0.split_at(1);

@@ -1,5 +1,5 @@
-//! The first part of every path: from the proven global root to a shard's header, and to the roots
-//! of its state.
+//! Verifies the first part of every Merkle path: from the proven global root to a shard's header,
+//! and from there to the roots of the shard's state.
 
 use crate::header::Header;
 use crate::path_error::PathError;
@@ -8,29 +8,32 @@ use crate::read::{Malformed, Rest, element, hash};
 use ark_bn254::Fr;
 use smt_trie_proof::{HistoryRoot, leading_trits};
 
-/// BLAKE3 derive-key contexts of S and of a history's root.
+/// The BLAKE3 derive-key contexts for a shard's state root S and for the commitment to its history.
 const STATE_CONTEXT: &str = "smt 2026-11-20 shard state";
 const HISTORY_CONTEXT: &str = "smt 2026-11-20 history root";
-/// Trits of [`leading_trits`].
+/// The number of trits that [`leading_trits`] returns.
 const LEADING: u32 = 40;
 
-/// What a shard's state holds of its history.
+/// Returns the commitment to a shard's history, its Merkle log of epochs, that goes into the
+/// shard's state root.
 pub(crate) fn history_commitment(root: &HistoryRoot) -> [u8; 32] {
     hash(HISTORY_CONTEXT, &[&root.size.to_le_bytes(), &root.hash])
 }
 
-/// A shard's state under a proven root.
+/// The roots of a shard's state, verified against a proven global root.
 pub(crate) struct State {
     pub(crate) header: Header,
-    /// Root hash of the account trie.
+    /// The root hash of the account trie.
     pub(crate) accounts: [u8; 32],
-    /// The history's commitment.
+    /// The commitment to the shard's history.
     pub(crate) history: [u8; 32],
-    /// Root of the object trie.
+    /// The root hash of the object trie.
     pub(crate) objects: [u8; 32],
 }
 
 impl State {
+    /// Reads a header and the roots of its state from `rest`. Verifies that the header is under
+    /// `global_root`, and that the roots hash to the header's state root.
     pub(crate) fn open(
         rest: &mut Rest<'_>,
         global_root: &[u8; 32],
@@ -63,7 +66,8 @@ impl State {
     }
 }
 
-/// The root above a leaf with the siblings that follow in `rest`.
+/// Computes the root of a ternary Merkle tree from the leaf at `index`, reading two siblings per
+/// level from `rest`.
 fn climb(
     leaf: Fr,
     level: u8,

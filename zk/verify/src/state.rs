@@ -1,4 +1,8 @@
-//! The proof file: a network's state, its proof, and what opens its genesis hash.
+//! The proof file, which holds a network's state, the Groth16 proof of that state, and an
+//! *opening*.
+//!
+//! The opening has the remaining inputs of the genesis hash, so that a client that knows only this
+//! hash can check the keys, the supply and the first root against it.
 
 use crate::groth16::PROOF_BYTES;
 use crate::header::Header;
@@ -7,41 +11,41 @@ use crate::read::{Malformed, Rest, element, halves};
 use alloc::vec::Vec;
 use ark_bn254::Fr;
 
-/// Stands before the fields of a claim.
+/// The domain tag that precedes the fields in a claim's hash.
 const TAG: u128 = u128::from_be_bytes(*b"\0\0\0\0\0\0\0smt claim");
-/// Sums of money that a claim has for the triangles outside its own: six levels, two siblings, sent
-/// and received.
+/// The number of sums that a claim has for money crossing its triangle's border. There are six
+/// levels with two sibling triangles each, and a sum sent and a sum received for each sibling.
 const FLOWS: usize = 6 * 2 * 2;
-/// The largest `Step` has places for 3^3 shards.
+/// The height of the largest `Step`, which has places for 3^3 shards.
 const SPAN_MAX: u8 = 3;
 
-/// Bytes of a state.
+/// The size of an encoded state, in bytes.
 pub const STATE_BYTES: usize = 128;
-/// Bytes of an opening.
+/// The size of an encoded opening, in bytes.
 pub const OPENING_BYTES: usize = 4 + 32 + 32 + 1;
-/// Bytes of a proof file.
+/// The size of a proof file, in bytes.
 pub const PROOF_FILE_BYTES: usize = 1 + STATE_BYTES + PROOF_BYTES + OPENING_BYTES;
-/// First byte of a proof file.
+/// The format's version, which is the first byte of a proof file.
 pub const PROOF_FILE_VERSION: u8 = 3;
 
-/// What a proof is about: the state of a network. Its bytes: the fields in this order, elements of
-/// the field (the 32-byte ones) big endian, numbers little endian.
+/// The state of a network that a proof is about. The fields are encoded in this order. The 32-byte
+/// ones are field elements and big endian, and numbers are little endian.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct State {
-    /// Poseidon of the hashes of the verifying keys of `Step` and `Join`. The second is 0 if one
-    /// `Step` covers the network.
+    /// The Poseidon hash of two hashes: those of the verifying keys of `Step` and `Join`. The
+    /// second is 0 if one `Step` covers the network.
     pub keys: [u8; 32],
     /// The genesis hash.
     pub genesis: [u8; 32],
-    /// Root over the headers of all shards: the name of the cut.
+    /// The Merkle root over the headers of all shards, which identifies the global cut.
     pub global_root: [u8; 32],
-    /// All money there is, base units, that in flight included.
+    /// All money in the network, in base units, including money in flight between shards.
     pub supply: u64,
-    /// The sum of all shards' epochs; 0 at genesis. Nodes order proofs by it, but a higher sum may
-    /// hide an older header of one shard.
+    /// The sum of all shards' epochs, which is 0 at genesis. Nodes order proofs by this sum. A
+    /// proof with a higher sum may still have an older header of some shard.
     pub epochs: u128,
-    /// Time of the oldest header, microseconds since the Unix epoch; 0 if a shard is still at
-    /// genesis.
+    /// The time of the oldest header in microseconds since the Unix epoch, or 0 if a shard is still
+    /// at genesis.
     pub oldest_us: u64,
 }
 
@@ -58,26 +62,29 @@ impl State {
     }
 }
 
-/// What genesis fixes beside the supply and the keys, which the state has. Bytes: the fields in
-/// this order.
+/// The values that genesis fixes, apart from the supply and the keys, which are in the state. The
+/// fields are encoded in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Opening {
-    /// Number of the network.
+    /// The network's id.
     pub network: u32,
     /// Digest of the genesis file.
     pub file: [u8; 32],
-    /// Root over the headers of epoch 0.
+    /// The Merkle root over the headers of epoch 0.
     pub global_root: [u8; 32],
-    /// How the network's tree is extended to that of a `Step`: see [`padding`].
+    /// The bit mask that extends the tree of a small network to the size of a `Step`. See
+    /// [`padding`].
     pub padding: u8,
 }
 
-/// The padding of 3^`level` shards in a `Step` with 3^`span` places: bit h is set if the root gets
-/// two empty siblings of height h.
+/// Returns the padding for a network of 3^`level` shards in a `Step` with 3^`span` places. If the
+/// network has fewer shards than places, its Merkle tree is extended upwards with empty subtrees.
+/// Bit h of the result is set if two empty subtrees of height h are added.
 ///
-/// The genesis hash does not name it, and need not: with any other padding, the headers of genesis
-/// lie at a depth where the circuits have no headers, so there is no proof. The file states no
-/// height, because all heights above a `Step` look alike to the verifier.
+/// The genesis hash does not commit to the padding, and does not need to. Any other padding would
+/// put the genesis headers at a depth where the circuits have no headers, so no proof would exist.
+/// The file does not state the network's height, because all heights above a `Step` look alike to
+/// the verifier.
 #[must_use]
 pub fn padding(level: u8, span: u8) -> u8 {
     (level..span.min(SPAN_MAX)).map(|height| 1 << height).sum()
@@ -98,8 +105,8 @@ impl Opening {
         }
     }
 
-    /// Whether this is the genesis hash of a network with the state's supply, proven under the keys
-    /// that the state names.
+    /// Returns whether this opening, together with the supply and the keys in `state`, hashes to
+    /// the state's genesis hash.
     ///
     /// # Errors
     /// [`Malformed`] if a root or hash is not below the modulus.
@@ -112,7 +119,8 @@ impl Opening {
         Ok(hash == element(&state.genesis)?)
     }
 
-    /// Roots as the circuits have them.
+    /// Extends both roots with empty subtrees according to `padding`, which gives the roots that
+    /// the circuits use.
     fn padded(&self, mut roots: [Fr; 2], poseidon: &mut Poseidon) -> [Fr; 2] {
         if self.padding == 0 {
             return roots;
@@ -128,15 +136,17 @@ impl Opening {
     }
 }
 
-/// A state, its proof, and what opens its genesis hash. Bytes: the version (3), the state, the
-/// proof, the opening: 326 at every age and height of a network.
+/// A network's state, its proof, and the opening of its genesis hash. The encoding is the version
+/// (3), the state, the proof and the opening. It has 326 bytes, regardless of the network's age and
+/// size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ProofFile {
     /// The state.
     pub state: State,
-    /// A, B and C, compressed.
+    /// The Groth16 proof, which consists of the compressed points A, B and C.
     pub proof: [u8; PROOF_BYTES],
-    /// Shows that the genesis hash commits to the keys, the supply and the first root.
+    /// The values that show that the genesis hash commits to the keys, the supply and the first
+    /// root.
     pub opening: Opening,
 }
 
@@ -152,7 +162,7 @@ impl ProofFile {
         })
     }
 
-    /// Reads a proof file's bytes. Nothing is verified.
+    /// Decodes a proof file without verifying it.
     ///
     /// # Errors
     /// [`Malformed`].
@@ -184,10 +194,12 @@ impl ProofFile {
         parts.concat()
     }
 
-    /// The one public input of the proof: the hash of the claim about the whole network.
+    /// Computes the proof's one public input, which is the hash of the claim about the whole
+    /// network.
     ///
-    /// A file has no say in what makes a claim global: it starts at the root of genesis, its sums
-    /// were checked, it has the money of genesis, and no money crosses its border.
+    /// The properties that make a claim global are fixed here and not read from the file. The claim
+    /// starts at the genesis root, its sums have been checked, it has the supply of genesis, and no
+    /// money crosses its border.
     ///
     /// # Errors
     /// [`Malformed`] if a 32-byte field is not below the modulus.

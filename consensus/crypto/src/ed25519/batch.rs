@@ -1,24 +1,30 @@
-//! The equation of a batch, and who evaluates it.
+//! Batch verification of ed25519 signatures. This file builds the batch equation and chooses the
+//! implementation, or *engine*, that evaluates it.
 //!
-//! A signature (R, S) under A for the hash k = H(R ‖ A ‖ message) is valid if 8·(S·B − k·A −
-//! R) = 0. The batch asks whether 8·Σ zᵢ·(Sᵢ·B − kᵢ·Aᵢ − Rᵢ) = 0, as one sum of multiples: one term
-//! for B, one for each *different* key, and one for each R, whose coefficient zᵢ has half the
-//! length.
+//! A signature (R, S) under the key A is valid if 8·(S·B − k·A − R) = 0, where B is the base point
+//! and k = H(R ‖ A ‖ message). A batch checks that 8·Σ zᵢ·(Sᵢ·B − kᵢ·Aᵢ − Rᵢ) = 0 for pseudorandom
+//! coefficients zᵢ. That is one multiscalar multiplication. It has a term for B, a term for each
+//! *distinct* key, and a term for each R. The coefficients of the R terms have 128 bits, half as
+//! many as the others.
 //!
-//! **Why our own and not the library's.** `ed25519-zebra` has the same equation over
-//! `curve25519-dalek`, which works on one point at a time. The two square roots of a signature are
-//! then more than half of its cost, and the additions use half the multiplier. With eight points
-//! side by side a batch of 1,024 takes a quarter of the time with AVX-512 IFMA, and half with plain
-//! AVX-512 ([`super::lanes`]). The same code gains too little with AVX2. Without AVX-512, dalek
-//! does the sum; keys that a [`KeyCache`] knows are then spared one root. `benches/signatures.rs`
-//! has them all beside each other.
+//! **Why we do not use the library's batch verification.** `ed25519-zebra` evaluates the same
+//! equation with `curve25519-dalek`, which works on one point at a time. Decompressing A and R
+//! takes two square roots, which are then more than half of a signature's cost. The point additions
+//! use only half of the processor's multiplier.
 //!
-//! **Why it is sound.** Let Eᵢ = 8·(Sᵢ·B − kᵢ·Aᵢ − Rᵢ); the factor 8 puts it into the group of
-//! prime order ℓ, whatever small-order parts A and R have. If some Eᵢ is not 0, then for fixed
-//! other coefficients one zᵢ mod ℓ at most makes the sum 0, and zᵢ takes 2¹²⁸ values, all different
-//! mod ℓ. Cores have no randomness: the zᵢ come from ChaCha20 keyed by a hash of all keys, digests
-//! and signatures (Fiat–Shamir), so each batch that an attacker tries, at home too, passes with
-//! chance 2⁻¹²⁸. If every Eᵢ is 0, so is the sum: both ways agree with single checks.
+//! With eight points side by side ([`super::lanes`]), a batch of 1,024 takes a quarter of the time
+//! with AVX-512 IFMA, and half with plain AVX-512. The same code gains too little with AVX2. So
+//! without AVX-512 dalek computes the sum, and each key found in a [`KeyCache`] saves one square
+//! root. `benches/signatures.rs` compares all variants.
+//!
+//! **Why it is sound.** Let Eᵢ = 8·(Sᵢ·B − kᵢ·Aᵢ − Rᵢ). The factor 8 puts Eᵢ into the group of
+//! prime order ℓ, whatever small-order components A and R have. If every Eᵢ is 0, so is the sum. If
+//! some Eᵢ is not 0, then with the other coefficients fixed, at most one zᵢ mod ℓ makes the sum 0.
+//! But zᵢ takes 2¹²⁸ values, which all differ mod ℓ.
+//!
+//! The protocol's state machines have no source of randomness, so the zᵢ come from ChaCha20, keyed
+//! by a hash of all keys, digests and signatures (Fiat–Shamir). Each invalid batch that an attacker
+//! tries, even offline, passes with probability 2⁻¹²⁸.
 
 use super::{CONTEXT_BATCH_CHECK, Item, KeyCache, PublicKey};
 use curve25519_dalek::constants::{ED25519_BASEPOINT_COMPRESSED, ED25519_BASEPOINT_POINT};
@@ -32,28 +38,31 @@ use sha2::{Digest as _, Sha512};
 #[cfg(target_arch = "x86_64")]
 use super::lanes;
 
-/// Who evaluates the sum.
+/// The implementation that evaluates the batch's sum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Engine {
-    /// `curve25519-dalek`, with what it finds on this processor.
+    /// `curve25519-dalek`, with whichever backend it selects for this processor.
     Portable,
-    /// Our own, with windows of so many bits, 4 or 8.
+    /// Our AVX-512 implementation, with the given window width of 4 or 8 bits.
     #[cfg(target_arch = "x86_64")]
     Lanes(u32),
 }
 
-/// From here on eight lanes are faster than dalek, whose sums have less to set up.
+/// The smallest batch for which our AVX-512 engine beats dalek, which has a lower setup cost.
 #[cfg(target_arch = "x86_64")]
 const LANES_FROM: usize = 8;
-/// The same without IFMA, where a product takes twice the instructions.
+/// The smallest batch for which our AVX-512 engine beats dalek on a processor without IFMA, where a
+/// product takes twice as many instructions.
 #[cfg(target_arch = "x86_64")]
 const NARROW_LANES_FROM: usize = 24;
-/// From here on fewer additions a point pay for more buckets.
+/// The smallest batch that uses windows of 8 bits instead of 4. In Pippenger's method, wider
+/// windows need fewer additions per point, but more buckets, which must be added up at the end.
+/// From this size on, the saving is greater than that cost.
 #[cfg(target_arch = "x86_64")]
 const WIDE_FROM: usize = 144;
 
 impl Engine {
-    /// The fastest for `count` signatures on this processor.
+    /// Chooses the fastest engine for `count` signatures on this processor.
     pub(super) fn for_batch(count: usize) -> Engine {
         #[cfg(target_arch = "x86_64")]
         if lanes::available()
@@ -64,7 +73,8 @@ impl Engine {
         Engine::Portable
     }
 
-    /// A coefficient z is 128 random bits less this: the lanes' digits are signed.
+    /// Returns the bias that is subtracted from 128 random bits to give a coefficient z. The
+    /// AVX-512 engine needs a bias because it reads coefficients as signed digits.
     fn bias(self) -> u128 {
         match self {
             Engine::Portable => 0,
@@ -76,28 +86,30 @@ impl Engine {
     }
 }
 
-/// H(R ‖ A ‖ message) mod ℓ.
+/// Computes the challenge k = H(R ‖ A ‖ message) mod ℓ.
 pub(super) fn challenge(r: &[u8; 32], key: &PublicKey, message: &[u8]) -> Scalar {
     let hash = Sha512::new().chain_update(r).chain_update(key.0).chain_update(message).finalize();
     Scalar::from_bytes_mod_order_wide(&hash.into())
 }
 
-/// The sum that must be of small order.
+/// The terms of the batch equation. The batch is valid if their sum has small order.
 struct Sum {
-    /// Of the base point.
+    /// The coefficient of the base point.
     base: Scalar,
-    /// Of each key.
+    /// Each distinct key, with its coefficient.
     keys: Vec<(PublicKey, Scalar)>,
-    /// Of each R, before the bias is taken off.
+    /// Each signature's R, with its coefficient before the bias is subtracted.
     nonces: Vec<([u8; 32], u128)>,
 }
 
 impl Sum {
-    /// `None` if an S is not below ℓ: that signature is false.
+    /// Builds the terms for `items`. Returns `None` if some S is not below ℓ, which makes that
+    /// signature invalid.
     #[allow(clippy::arithmetic_side_effects, reason = "scalars mod ℓ: no result is out of range")]
     fn of(items: &[Item], bias: u128) -> Option<Sum> {
-        // Fixed width, so the items cannot be cut differently. In one piece, which is hashed
-        // several times faster.
+        // Seed the coefficients with a hash of the whole batch. All fields have a fixed width, so
+        // the concatenation is unambiguous. One buffer hashes several times faster than many
+        // pieces.
         let mut bytes = Vec::with_capacity(size_of_val(items));
         for (key, digest, signature) in items {
             bytes.extend_from_slice(&key.0);
@@ -107,7 +119,7 @@ impl Sum {
         let mut random = ChaCha20Rng::from_seed(blake3::derive_key(CONTEXT_BATCH_CHECK, &bytes));
         let bias = Scalar::from(bias);
 
-        // Sorted, so that the signatures of one key follow each other.
+        // Sort by key, so that the signatures of one key are adjacent and can share a term.
         let mut sorted: Vec<&Item> = items.iter().collect();
         sorted.sort_unstable_by_key(|item| item.0);
         let mut sum = Sum {
@@ -133,6 +145,7 @@ impl Sum {
         Some(sum)
     }
 
+    /// Evaluates the sum with dalek, and returns whether it has small order.
     fn is_small_portable(&self, cache: Option<&KeyCache>) -> bool {
         let scalars = self.keys.iter().map(|(_, scalar)| *scalar).chain([self.base]);
         let keys = self
@@ -148,6 +161,8 @@ impl Sum {
         sum.is_some_and(|sum| sum.mul_by_cofactor().is_identity())
     }
 
+    /// Evaluates the sum with AVX-512 and windows of `width` bits, and returns whether it has small
+    /// order.
     #[cfg(target_arch = "x86_64")]
     fn is_small_in_lanes(&self, width: u32) -> bool {
         let keys = self.keys.iter().map(|(key, scalar)| (key.0, scalar));

@@ -1,4 +1,7 @@
-//! The batch equation on processors with AVX-512.
+//! Evaluates the ed25519 verification equations with AVX-512, on eight points at a time: one in
+//! each *lane* of a vector.
+//!
+//! This file is the safe entry to the submodules, which may only run on a processor with AVX-512.
 #![allow(
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,
@@ -19,13 +22,13 @@ pub(super) use field::has_ifma;
 pub(super) use fixed::Table;
 pub(super) use sum::{Term, bias};
 
-/// Whether this processor can.
+/// Whether this processor has AVX-512.
 pub(super) fn available() -> bool {
     is_x86_feature_detected!("avx512f")
 }
 
-/// The same for a test that cannot run otherwise. It prints the line by which the report of the
-/// tests counts a skip.
+/// Whether this processor has AVX-512, for tests that need it. If not, prints the line that the
+/// test report counts as a skip.
 #[cfg(test)]
 pub(super) fn available_or_skip() -> bool {
     if !available() {
@@ -34,21 +37,22 @@ pub(super) fn available_or_skip() -> bool {
     available()
 }
 
-/// Whether 8·(Σ long + Σ short) is the neutral point.
+/// Whether 8 times the sum of all terms is the neutral point. The `long` terms have coefficients of
+/// 256 bits and the `short` ones of 128 bits. `width` is the window width in bits.
 #[allow(
     unsafe_code,
     reason = "a function compiled for more than the baseline may only run where that exists"
 )]
 pub(super) fn is_small(width: u32, long: &[Term<4>], short: &[Term<2>]) -> bool {
     assert!(available(), "asked for on a processor that cannot");
-    // SAFETY: the processor has what the functions are compiled for, as just seen.
+    // SAFETY: the assertion above shows that the processor has AVX-512.
     unsafe {
         if width == 8 { sum::is_small::<8>(long, short) } else { sum::is_small::<4>(long, short) }
     }
 }
 
-/// The multiples of a point for [`is_small_fixed`]; `None` without IFMA, where they would gain
-/// little. Cost: about 2 ms.
+/// Precomputes the multiples of `point` for [`is_small_fixed`], which takes about 2 ms. Returns
+/// `None` without IFMA, where a table would gain little.
 #[allow(
     unsafe_code,
     reason = "a function compiled for more than the baseline may only run where that exists"
@@ -66,7 +70,7 @@ pub(super) fn table(mut point: EdwardsPoint) -> Option<Table> {
         }
         (0..4).for_each(|_| point += point);
     }
-    // SAFETY: the processor has what the function is compiled for, as just seen.
+    // SAFETY: the check above shows that the processor has AVX-512.
     unsafe { fixed::table(|digit, times| multiples[digit][times]) }
 }
 
@@ -77,16 +81,18 @@ pub(super) fn table(mut point: EdwardsPoint) -> Option<Table> {
 )]
 pub(super) fn is_small_fixed(terms: [(&Table, Scalar); 2], r: &[u8; 32]) -> bool {
     let terms = terms.map(|(table, scalar)| (table, biased(scalar.as_bytes(), 4)));
-    // SAFETY: tables exist only where the processor has what the function is compiled for.
+    // SAFETY: a `Table` can only have been built on a processor with AVX-512.
     unsafe { fixed::is_small(terms, r) }
 }
 
-/// A number of 128 bits as a coefficient.
+/// Splits a 128-bit coefficient into two words, the low word first.
 pub(super) fn words(bits: u128) -> [u64; 2] {
     [bits as u64, (bits >> 64) as u64]
 }
 
-/// A scalar, below 2²⁵³, with [`bias`] added to every word: no carry leaves the last one.
+/// Splits `scalar` into four words and adds [`bias`] to each, with carries. The bias lets the sum
+/// read the scalar as signed digits of `width` bits. The scalar is below 2²⁵³, so the last word
+/// cannot overflow.
 pub(super) fn biased(scalar: &[u8; 32], width: u32) -> [u64; 4] {
     let mut words = [0; 4];
     let mut carry = 0;

@@ -16,10 +16,10 @@ use smt_types::{Digest, Epoch, SignedPayment, Slot};
 pub struct Body {
     /// The payments of this shard's keys, ascending by slot.
     pub payments: Vec<SignedPayment>,
-    /// The slots that the cut has passed without a payment, ascending.
+    /// The void slots, which the cut has skipped without a payment, in ascending order.
     pub voids: Vec<Slot>,
-    /// The recorded credits in [`history_order`]: those from other shards, those of this shard's
-    /// objects, and the fees.
+    /// The credits that the history records, in [`history_order`]. They are the credits from other
+    /// shards, the credits from this shard's objects, and the fees.
     pub credits: Vec<Credit>,
     /// The new entries of the log, ascending by position.
     pub entries: Vec<RanEntry>,
@@ -65,8 +65,9 @@ impl Body {
         let entries = stored::entries_of(reader, epoch)
             .map(|entry| RanEntry::stored(entry, reader))
             .collect();
-        // Pruning hides the decision before it deletes any row of the epoch. So if the decision is
-        // still there, the lists are complete.
+        // Read the cut's decision last. Pruning makes the decision unreadable before it deletes any
+        // other row of the epoch. So if the decision is still there, the lists that were read above
+        // are complete.
         let voids = stored::decision(reader, epoch)?.value.voids.into_inner();
         Some(Body { payments, voids, credits, entries })
     }
@@ -94,8 +95,8 @@ impl Body {
         credit.or_else(operation).or_else(payment)
     }
 
-    /// Builds the transaction trie, if this is the body of `epoch`. Returns `None` if a slot occurs
-    /// twice.
+    /// Builds the transaction trie of this body, which must belong to `epoch`. Returns `None` if a
+    /// slot occurs twice.
     #[must_use]
     pub fn transactions(&self, epoch: Epoch) -> Option<Transactions> {
         let kept = |signed: &SignedPayment| Entry {

@@ -1,14 +1,17 @@
-//! What a call has spent its fuel on, for the shard's budget and the text of `out_of_fuel`. All
-//! replicas must agree on both.
+//! An itemized record of what a call has spent its fuel on.
+//!
+//! The bill determines how much the call takes from the shard's fuel budget, and the text of an
+//! `out_of_fuel` failure. All replicas must agree on both.
 
-/// A memory up to this size stays in the processor's cache. In a larger one, a chain of loads can
-/// take 25 ns a fuel.
+/// The largest program memory that stays in the CPU cache, in bytes. In a larger memory, a chain of
+/// dependent loads can take 25 ns per unit of fuel.
 const CACHED_BYTES: usize = 512 << 10;
 
-/// How many more times the instructions of a call with a larger memory count in the shard's budget.
+/// The surcharge for a call whose memory exceeds `CACHED_BYTES`. The fuel of its instructions is
+/// charged to the shard's budget this many additional times.
 const UNCACHED_SURCHARGE: u64 = 2;
 
-/// What costs fuel beside instructions.
+/// A kind of work, other than instructions, that costs fuel.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Expense {
     /// Starting a program, or calling another object.
@@ -24,7 +27,8 @@ pub(super) enum Expense {
     Host,
 }
 
-/// For each expense: its singular, its plural, and what helps if it is the largest.
+/// The texts for each `Expense`: its name in the singular, its name in the plural, and the advice
+/// for a call that has spent most of its fuel on this expense.
 const WORDS: [[&str; 3]; 6] = [
     ["start", "starts", "Call fewer objects, or send them messages"],
     ["read", "reads", "Read fewer or smaller entries: use an index, a range or pages"],
@@ -45,21 +49,21 @@ const WORDS: [[&str; 3]; 6] = [
 const COMPUTE_LESS: &str =
     "Look for an endless loop, decode less, or split the work over several calls";
 
-/// How often a call has had an expense, and the fuel of that.
+/// One line of the bill: how often an expense has occurred, and its total fuel.
 #[derive(Clone, Copy, Debug, Default)]
 struct Line {
     count: u64,
     fuel: u64,
 }
 
-/// The expenses of a call, and of those that it has made.
+/// The expenses of a call, including those of its nested calls.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Bill {
     lines: [Line; WORDS.len()],
     current: Expense,
-    /// The step that could not be paid: its kind, its price, and the fuel that was left.
+    /// The step that ran out of fuel, as its kind, its price and the fuel that was left.
     unpaid: Option<(Expense, u64, u64)>,
-    /// The largest memory of a program that has run.
+    /// The largest memory of any program that ran in this call, in bytes.
     memory_bytes: usize,
 }
 
@@ -71,7 +75,10 @@ impl Line {
 }
 
 impl Bill {
-    /// Takes `fuel` from `left`, for a `new` step or else for the last one. Returns the rest.
+    /// Subtracts `fuel` from `left` and returns the remainder, or `None` if `left` is too small.
+    ///
+    /// If `new` names an expense, the fuel is billed as one more occurrence (a *step*) of that
+    /// expense. If `new` is `None`, the fuel is added to the previous step.
     pub(super) fn charge(&mut self, new: Option<Expense>, fuel: u64, left: u64) -> Option<u64> {
         self.current = new.unwrap_or(self.current);
         let rest = left.checked_sub(fuel);
@@ -96,17 +103,21 @@ impl Bill {
         self.memory_bytes = self.memory_bytes.max(bytes);
     }
 
-    /// What a call that has `used` so much takes from the shard's budget.
+    /// Returns the fuel that a call takes from the shard's budget. This is the `used` fuel plus any
+    /// surcharge for a large memory.
     pub(super) fn budget_fuel(&self, used: u64) -> u64 {
         let surcharge = if self.memory_bytes > CACHED_BYTES { UNCACHED_SURCHARGE } else { 0 };
         used.saturating_add(self.instructions(used).saturating_mul(surcharge))
     }
 
+    /// Returns the part of the `used` fuel that was spent on instructions, which is everything that
+    /// no line of the bill accounts for.
     fn instructions(&self, used: u64) -> u64 {
         self.lines.iter().map(|line| line.fuel).fold(used, u64::saturating_sub)
     }
 
-    /// Why `given` fuel was too little. `allowed`: what the call could have had.
+    /// Explains to the developer why the call ran out of its `given` fuel. `allowed` is the most
+    /// fuel that it could have been given.
     pub(super) fn explain(&self, given: u64, allowed: u64) -> String {
         let used = given.saturating_sub(self.unpaid.map_or(0, |(.., left)| left));
         let mut parts = vec![(self.instructions(used), "instructions".to_owned(), COMPUTE_LESS)];
@@ -146,7 +157,7 @@ impl Bill {
     }
 }
 
-/// A number with commas between its thousands.
+/// Formats a number with commas as thousands separators.
 fn grouped(number: u64) -> String {
     if number < 1_000 {
         number.to_string()

@@ -1,4 +1,4 @@
-//! Lists what the live state has, for readers: its objects, and their entries and scheduled calls.
+//! Read-only listings of the live state: its objects, and their entries and scheduled calls.
 
 use super::description::Description;
 use super::instance::Instance;
@@ -6,21 +6,21 @@ use super::live::LiveObjects;
 use super::pending::{self, Pending};
 use super::queue::{self, Head, Queued, Source};
 use super::records;
-use super::state::{StateEntry, before_own, behind_all, decode, full_key};
+use super::state::{StateEntry, after_all, before_own, decode, full_key};
 use smt_types::{Address, Seq};
 
-/// Which entries of an object are wanted.
+/// Selects one page of an object's entries.
 #[derive(Clone, Copy, Debug)]
 pub struct Selection<'a> {
-    /// What their keys begin with.
+    /// The prefix that the entries' keys must have.
     pub prefix: &'a [u8],
     /// The last key of the previous page; empty for the first page.
     pub after: &'a [u8],
     /// Whether the greatest key comes first.
     pub is_descending: bool,
-    /// Most entries.
+    /// The largest number of entries to return.
     pub count: usize,
-    /// Their bytes, about.
+    /// The approximate size limit of the page, in bytes. The last entry may exceed it.
     pub bytes: usize,
 }
 
@@ -29,27 +29,27 @@ pub struct Selection<'a> {
 pub struct ScheduledCall {
     /// The number that `schedule` has returned.
     pub call: u64,
-    /// Its method.
+    /// The id of the method to call.
     pub method: u32,
-    /// Its arguments.
+    /// The encoded arguments.
     pub arguments: Vec<u8>,
-    /// When it runs next.
+    /// The time of the next run, in microseconds since 1970.
     pub time_us: u64,
-    /// Its period; 0 if it runs once.
+    /// The period in microseconds, or 0 if the call runs once.
     pub every_us: u64,
-    /// How often it has failed in a row.
+    /// The number of consecutive runs that have failed.
     pub failures: u32,
 }
 
 impl LiveObjects {
-    /// Each [`instance`](Self::instance), in the order of their addresses.
+    /// Returns the [`instance`](Self::instance) of each object, in the order of addresses.
     pub fn instances(&self) -> impl Iterator<Item = (Address, Instance)> {
         let rows = self.states.with_prefix(full_key(&self.registry, &records::key("object", &[])));
         rows.filter_map(|(key, value)| Some((Address(*key.last_chunk()?), decode(value)?)))
     }
 
-    /// Reads from an object's description, which is long, without copying it. `None` if there is no
-    /// such object.
+    /// Passes an object's description to `read`, which avoids copying the long description. Returns
+    /// `None` if there is no such object.
     pub fn with_description<T>(
         &self,
         object: &Address,
@@ -61,7 +61,8 @@ impl LiveObjects {
         }
     }
 
-    /// Entries of an object's own state behind a key, up to about `bytes`.
+    /// Returns the entries of an object's own state that follow the key `after`, up to about
+    /// `bytes` bytes.
     #[must_use]
     pub fn entries(&self, object: &Address, after: &[u8], bytes: usize) -> Vec<StateEntry> {
         self.select(
@@ -75,7 +76,7 @@ impl LiveObjects {
     pub fn select(&self, object: &Address, selection: Selection<'_>) -> Vec<StateEntry> {
         let prefix = full_key(object, selection.prefix);
         let successor = |key: Vec<u8>| [key, vec![0]].concat();
-        let mut range = successor(before_own(&object.0)).max(prefix.clone())..behind_all(&prefix);
+        let mut range = successor(before_own(&object.0)).max(prefix.clone())..after_all(&prefix);
         match selection.after {
             [] => {}
             after if selection.is_descending => range.end = range.end.min(full_key(object, after)),

@@ -6,12 +6,12 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use smt_types::operation::{Failure, Outcome};
 
-/// The first byte of an array, without its length of up to 23.
+/// The CBOR head byte of an array. A length of up to 23 goes into its low bits.
 const ARRAY: usize = 0x80;
 
-/// Reads a CBOR array of `count` items, none of which is an array or map. Anything else is refused
-/// before it is decoded, because thousands of tiny items would take longer than their bytes pay
-/// for.
+/// Decodes a CBOR array of exactly `count` items, none of which is an array or map. Any other input
+/// is refused before it is decoded, because decoding thousands of tiny items would take more time
+/// than the fuel for their bytes covers.
 pub(super) fn read<T: DeserializeOwned>(
     mut arguments: &[u8],
     count: usize,

@@ -1,14 +1,20 @@
 //! One call of a method: its context, its reads and writes, and the fuel that they cost.
 //!
-//! A call can read only what is identical on all replicas, so equal logs produce equal states.
+//! A call can read only what is identical on all replicas, so equal logs produce equal states. In
+//! this file, an *entry* is a key and its value in an object's state. A *query* is a read-only call
+//! that one replica runs for a client, outside the log.
+//!
+//! Storing a byte costs more fuel than reading one. This keeps a single call from using up several
+//! seconds of the shard's byte budget. A separate limit on bytes would do that too, but it would
+//! surprise programs that check only their remaining fuel.
 
 use super::bill::{Bill, Expense};
 use super::failure::{out_of_fuel, read_only, refuse};
 use super::journal::VOLATILE;
 use super::queue::Request;
 use super::state::{
-    Bytes, Changes, FIRST_KEY_BYTE, MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry, States, before_own,
-    behind_all, nearest,
+    Bytes, Changes, FIRST_KEY_BYTE, MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry, States, after_all,
+    before_own, nearest,
 };
 use smt_consensus::planted::{Bug, planted};
 use smt_types::operation::{Failure, MAX_ANSWER_BYTES, MAX_FAILURE_BYTES, Notes, Outcome};
@@ -17,52 +23,58 @@ use std::cmp::Ordering;
 use std::fmt::Debug;
 use std::ops::Bound;
 
-/// Most bytes of a call's log, and of all its events.
+/// The size limits of a call's log and of all its events together, in bytes.
 pub(super) const MAX_LOG_BYTES: usize = 4 << 10;
 pub(super) const MAX_EVENT_BYTES: usize = 64 << 10;
 
-/// Fuel of a call, of reading an entry, and of changing one. Each byte that is moved costs
-/// [`BYTE_FUEL`] besides.
+/// The base fuel of a call, of reading an entry and of writing one. Each byte that is copied costs
+/// another [`BYTE_FUEL`].
 pub(super) const CALL_FUEL: u64 = 10_000;
 pub(super) const READ_FUEL: u64 = 2_000;
 pub(super) const WRITE_FUEL: u64 = 5_000;
 pub(crate) const BYTE_FUEL: u64 = 2;
 
-/// Fuel of a byte that replicas store. It keeps what one call takes from a public shard's bucket of
-/// bytes below half a second's worth.
+/// The fuel for each byte that replicas must store. At this price, a single call cannot use up half
+/// a second of a public shard's byte budget.
 pub(super) const STORED_BYTE_FUEL: u64 = 10;
 
-/// Fuel of passing over an entry that the call has removed.
+/// The fuel for skipping, during a search, an entry that this call has removed.
 const SKIP_FUEL: u64 = 16;
 
-/// Most fuel that a call may have. The ledger runs no call for longer, whatever its caller allows.
+/// The most fuel that a call may have, regardless of how much its caller allows.
 pub const MAX_FUEL: u64 = 10_000_000;
 
-/// The refusal of a query that asks for its caller, and has none.
+/// The kind of refusal that a query gets if the method asks for its caller and the client has not
+/// logged in.
 pub const LOGIN_REQUIRED: &str = "login_required";
 
-/// Who calls, and when. The same on all replicas.
+/// The caller, time and other circumstances of a call. They are the same on all replicas.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Context {
-    /// The object.
+    /// The object that is called.
     pub object: Address,
-    /// Who has created it. Zeros for built-in objects.
+    /// The object's owner, or zeros for a built-in object.
     pub owner: Address,
-    /// Who has signed the operation, paid, sent the message, or called from another object. In a
-    /// scheduled call, the object. In a query, who has logged in, or zeros.
+    /// The caller. Depending on the kind of call, this is the signer of the operation, the payer of
+    /// the payment, the sender of the message, or the calling object. In a scheduled call it is the
+    /// object itself. In a query it is the logged-in key, or zeros.
     pub caller: Address,
-    /// On whose behalf the call runs: the caller, or for a scheduled call or a reply whoever has
-    /// caused it. What the call schedules counts against the rate of this address. No program sees
-    /// it.
+    /// The address on whose behalf the call runs. This is normally the caller. For a scheduled call
+    /// or a reply, it is the address that caused the call to be scheduled or the message to be
+    /// sent.
+    ///
+    /// If this call schedules further calls, their gas counts against the rate of this address.
+    /// Programs cannot see the address.
     pub behalf: Address,
-    /// The operation's number in the log of the shard. In a query, that of the newest one.
+    /// The operation's number in the shard's log. A query sees the number of the newest operation.
     pub ordinal: u64,
-    /// Time of its entry, microseconds since 1970. In a query, the time of the replica.
+    /// The time of the call's log entry, in microseconds since 1970. A query sees the replica's
+    /// time.
     pub time_us: u64,
     /// When the operation expires, microseconds since 1970. 0 if no operation has made the call.
     pub expires_us: u64,
-    /// 32 bytes that differ for each call. The sequencer can choose among many: no lottery may rest
-    /// on them. Zeros in a query.
+    /// 32 bytes that differ for each call, or zeros in a query. The sequencer can choose among many
+    /// seeds, so a lottery must not rely on them.
     pub seed: Digest,
     /// The money that has come with the message or reply. The object's balance includes it.
     pub amount: Amount,
@@ -75,14 +87,15 @@ pub struct Context {
 }
 
 impl Context {
-    /// The latest time at which the call could have run, microseconds since 1970. It is the same in
-    /// a gateway's trial and in the log.
+    /// Returns the latest time at which the call could have run, in microseconds since 1970. For an
+    /// operation, this is just before its expiry. So unlike `time_us`, the result is the same when
+    /// a gateway simulates the operation and when the log runs it.
     pub(super) fn deadline_us(&self) -> u64 {
         self.expires_us.saturating_sub(1).max(self.time_us)
     }
 }
 
-/// Ranges of keys, first and last, that a call has read.
+/// The key ranges that a call has read, each as its first and last key.
 pub(crate) type Reads = Vec<(Vec<u8>, Vec<u8>)>;
 
 /// What a call needs from the shard in which it runs. Calls nest: the shard runs a program, which
@@ -91,67 +104,70 @@ pub(super) trait Shard: Debug + Send + Sync {
     /// Whether a program lets others call this method.
     fn offers(&self, program: &Digest, method: u32) -> bool;
 
-    /// Whether this method of a program takes replies.
+    /// Returns whether this method of a program handles replies to messages.
     fn takes_replies(&self, program: &Digest, method: u32) -> bool;
 
-    /// Calls a method that others may call, of the object in the call's context.
+    /// Calls a public method of the object that the call's context names.
     fn call(&self, call: Call, method: u32, arguments: &[u8]) -> Called;
 
-    /// Calls `init` of that object, which the operation has just created.
+    /// Calls `init` of the object that the call's context names, which the operation has just
+    /// created.
     fn init(&self, call: Call, arguments: &[u8]) -> Called;
 }
 
 /// One call: its context, its fuel, and the state of its object.
 #[derive(Debug, Default)]
 pub struct Call {
-    /// Who calls, and when.
+    /// The caller, time and other circumstances of the call.
     pub context: Context,
     pub(super) is_query: bool,
-    /// What the keys of the state begin with: the object.
+    /// The object's address, which is the prefix of all keys of its state.
     pub(super) base: Vec<u8>,
     pub(super) states: States,
-    /// The objects that it may call. `None` in an upgrade.
+    /// The shard through which this call reaches other objects, or `None` during an upgrade.
     pub(super) objects: Option<Box<dyn Shard>>,
-    /// The objects whose calls wait for this one.
+    /// The call stack: the objects whose calls are waiting for this one to return.
     pub(super) chain: Vec<Address>,
-    /// Its own changes, and those of the chain.
+    /// The uncommitted changes of this call and of the calls in `chain`.
     pub(super) changes: Changes,
     pub(super) requests: Vec<(Address, Request)>,
     pub(super) reads: Reads,
     pub(super) has_read_caller: bool,
     pub(super) fuel: u64,
     pub(super) bill: Bill,
-    /// The object ends with this call, if that succeeds.
+    /// Whether the object is removed if this call succeeds.
     pub(super) is_last: bool,
-    /// The payee of its latest payment or message, and the number of the pending row if that has
-    /// one.
+    /// The payee of the call's latest payment or message. If the ledger tracks it as awaiting a
+    /// reply (`pending.rs`), the second element is its number there.
     pub(super) latest: Option<(Address, Option<Seq>)>,
-    /// Money that goes to the caller with the answer. Only the registry gives any.
+    /// The money that goes to the caller with the answer. Only the registry makes refunds.
     pub(super) refund: Amount,
     pub(super) notes: Notes,
 }
 
-/// What a call has done.
+/// The result and the effects of a finished call.
 pub(crate) struct Called {
     pub(crate) outcome: Outcome,
-    /// None if it has failed.
+    /// The changes to the state. They are empty if the call has failed.
     pub(crate) changes: Changes,
     pub(crate) reads: Reads,
-    /// Whether the program has asked who calls. The objects that it calls in turn do not count:
-    /// they see only its address.
+    /// Whether the program has asked for its caller. Nested calls do not count, because their
+    /// caller is the calling object.
     pub(super) has_read_caller: bool,
-    /// Fuel it has used: at least [`CALL_FUEL`], however early it has failed and however little it
-    /// has brought.
+    /// The fuel that the call has used. It is at least [`CALL_FUEL`], even if the call failed early
+    /// or was given less.
     pub(crate) fuel: u64,
     pub(super) bill: Bill,
     pub(crate) notes: Notes,
-    /// None if it has failed.
+    /// The requests that the ledger carries out after the call, such as scheduling. They are empty
+    /// if the call has failed.
     pub(super) requests: Vec<(Address, Request)>,
     pub(super) refund: Amount,
 }
 
 impl Called {
-    /// The same call as one that has failed after all. Its fuel is used, and only its log remains.
+    /// Turns a finished call into a failed one. Its effects are dropped, but its fuel stays spent
+    /// and its log is kept.
     pub(super) fn fail(self, failure: Failure) -> Called {
         let notes = Notes { log: self.notes.log, ..Notes::default() };
         Called {
@@ -163,12 +179,12 @@ impl Called {
         }
     }
 
-    /// The fuel that it takes from the shard's budget.
+    /// Returns the fuel that the call takes from the shard's budget.
     pub(super) fn budget_fuel(&self) -> u64 {
         self.bill.budget_fuel(self.fuel)
     }
 
-    /// An operation that has failed before its program was called.
+    /// Returns the result of an operation that failed before its program was called.
     pub(crate) fn failed(failure: Failure) -> Called {
         let (changes, reads, notes) = (Changes::new(), Reads::new(), Notes::default());
         Called {
@@ -193,7 +209,7 @@ fn bad_key() -> Failure {
 }
 
 impl Call {
-    /// A call by an operation.
+    /// Creates a call that may change the state, with `fuel` to spend.
     pub(crate) fn new(context: Context, states: &States, fuel: u64) -> Call {
         Call {
             context,
@@ -255,7 +271,7 @@ impl Call {
         &self.states
     }
 
-    /// What is left.
+    /// Returns the fuel that is left.
     #[must_use]
     pub fn fuel(&self) -> u64 {
         self.fuel
@@ -265,7 +281,8 @@ impl Call {
         self.fuel = fuel;
     }
 
-    /// Begins a step: takes `price`, and the price of `bytes` that are moved.
+    /// Charges `price` plus the fuel for copying `bytes` bytes. The bill records this as a new step
+    /// of the kind `expense`.
     pub(super) fn spend(
         &mut self,
         expense: Expense,
@@ -275,7 +292,8 @@ impl Call {
         self.charge(Some(expense), price, bytes, BYTE_FUEL)
     }
 
-    /// The same for `bytes` that are stored.
+    /// Charges `price` plus the fuel for storing `bytes` bytes. The bill records this as a new step
+    /// of the kind `expense`.
     pub(super) fn store(
         &mut self,
         expense: Expense,
@@ -285,7 +303,7 @@ impl Call {
         self.charge(Some(expense), price, bytes, STORED_BYTE_FUEL)
     }
 
-    /// Takes more for the step that has begun last.
+    /// Adds `price` and the fuel for copying `bytes` bytes to the most recent step on the bill.
     pub(super) fn pay(&mut self, price: u64, bytes: usize) -> Result<(), Failure> {
         self.charge(None, price, bytes, BYTE_FUEL)
     }
@@ -306,7 +324,8 @@ impl Call {
         left.map(|_| ()).ok_or_else(out_of_fuel)
     }
 
-    /// Who calls. A query without a login has no caller, and ends here.
+    /// Returns the caller, and notes that the program has asked for it. A query without a login has
+    /// no caller, so it fails.
     pub(super) fn caller(&mut self) -> Result<Address, Failure> {
         self.has_read_caller = true;
         if self.is_query && self.context.caller == Address::default() {
@@ -318,8 +337,8 @@ impl Call {
         Ok(self.context.caller)
     }
 
-    /// The seed that the program sees. It cannot derive from it the seeds of the objects that it
-    /// calls.
+    /// Returns the seed that the program sees. It is hashed with the object's address, so that the
+    /// program cannot derive the seeds of the objects that it calls.
     pub(super) fn seed(&self) -> Digest {
         let Context { seed, object, .. } = self.context;
         if self.is_query {
@@ -329,9 +348,11 @@ impl Call {
         }
     }
 
-    /// The context, for its time or ordinal. Those change without a write, and with them the answer
-    /// of a query.
-    pub(super) fn moment(&mut self) -> &Context {
+    /// Returns the context, for a program that asks for the time or the ordinal.
+    ///
+    /// Both values change even if nothing is written. So a query that reads them is marked as
+    /// *volatile*: its result may change although the keys that it has read stay the same.
+    pub(super) fn volatile_context(&mut self) -> &Context {
         if self.is_query && self.reads.last() != Some(&VOLATILE) {
             self.reads.push(VOLATILE);
         }
@@ -348,10 +369,10 @@ impl Call {
         self.changes.get(full).map_or_else(|| self.states.get(full), Option::as_deref)
     }
 
-    /// The value at a key of the object's state.
+    /// Reads the value at a key of the object's state.
     ///
     /// # Errors
-    /// A key that no program can have; out of fuel.
+    /// Fails if the key is not valid for a program, or if the fuel runs out.
     pub fn read(&mut self, key: &[u8]) -> Result<Option<Vec<u8>>, Failure> {
         let full = self.full_key(key)?;
         self.spend(Expense::Read, READ_FUEL, key.len())?;
@@ -361,11 +382,11 @@ impl Call {
         Ok(value)
     }
 
-    /// The first entry of the object's state behind `key` whose key begins with the same `prefix`
-    /// bytes. An empty key is before all others.
+    /// Returns the first entry after `key` that shares its first `prefix` bytes with `key`. An
+    /// empty `key` starts the search at the beginning of the object's state.
     ///
     /// # Errors
-    /// A key that no program can have; out of fuel.
+    /// Fails if the key is not valid for a program, or if the fuel runs out.
     pub fn next(&mut self, key: &[u8], prefix: usize) -> Result<Option<StateEntry>, Failure> {
         let first = if key.is_empty() { before_own(&self.base) } else { self.full_key(key)? };
         let prefix = self.begin_search(key, prefix)?;
@@ -377,19 +398,20 @@ impl Call {
             });
         self.reads.push((
             first,
-            found.as_ref().map_or_else(|| behind_all(&prefix), |(key, _)| key.clone()),
+            found.as_ref().map_or_else(|| after_all(&prefix), |(key, _)| key.clone()),
         ));
         self.end_search(found, skipped)
     }
 
-    /// The last entry before `key` whose key begins with the same `prefix` bytes. An empty key is
-    /// behind all others.
+    /// Returns the last entry before `key` that shares its first `prefix` bytes with `key`. An
+    /// empty `key` starts the search at the end of the object's state.
     ///
     /// # Errors
-    /// A key that no program can have; out of fuel.
+    /// Fails if the key is not valid for a program, or if the fuel runs out.
     pub fn previous(&mut self, key: &[u8], prefix: usize) -> Result<Option<StateEntry>, Failure> {
-        let last = if key.is_empty() { behind_all(&self.base) } else { self.full_key(key)? };
-        // The state that an upgrade has saved lies before the program's own keys.
+        let last = if key.is_empty() { after_all(&self.base) } else { self.full_key(key)? };
+        // An upgrade keeps copies of the old state under keys that sort before the program's own
+        // keys. The program must not see them, so stop the backward search before it reaches them.
         let first =
             self.begin_search(key, prefix)?.max([&self.base[..], &[FIRST_KEY_BYTE]].concat());
         let changes =
@@ -400,14 +422,16 @@ impl Call {
         self.end_search(found, skipped)
     }
 
-    /// Pays for a search, and returns its full prefix.
+    /// Charges the base fuel of a search, and returns its prefix with the object's address in
+    /// front.
     fn begin_search(&mut self, key: &[u8], prefix: usize) -> Result<Vec<u8>, Failure> {
         let prefix = [&self.base, key.get(..prefix).ok_or_else(bad_key)?].concat();
         self.spend(Expense::Read, READ_FUEL, 0)?;
         Ok(prefix)
     }
 
-    /// Pays for what a search has passed and found, and returns the entry as the program sees it.
+    /// Charges for the entries that a search has skipped and for the one it has found. Returns that
+    /// entry without the object's address in its key.
     fn end_search(
         &mut self,
         found: Option<StateEntry>,
@@ -419,10 +443,11 @@ impl Call {
         Ok(found)
     }
 
-    /// Sets the value at a key, or removes it.
+    /// Sets the value at a key, or removes it if `value` is `None`.
     ///
     /// # Errors
-    /// A key that no program can have, too long a value, or out of fuel. A query may not write.
+    /// Fails if the call is a query, the key is not valid for a program, the value is too long, or
+    /// the fuel runs out.
     pub fn write(&mut self, key: &[u8], value: Option<&[u8]>) -> Result<(), Failure> {
         if self.is_query {
             return Err(read_only());
@@ -442,11 +467,11 @@ impl Call {
         Ok(())
     }
 
-    /// Sends an event to the clients that watch the object. Events of a call that fails are
+    /// Sends an event to the clients that watch the object. The events of a failed call are
     /// dropped.
     ///
     /// # Errors
-    /// Too long, or out of fuel.
+    /// Fails if the call's events become too long, or if the fuel runs out.
     pub fn emit(&mut self, name: String, event: Vec<u8>) -> Result<(), Failure> {
         self.store(Expense::Effect, WRITE_FUEL, name.len().saturating_add(event.len()))?;
         self.add_notes(Notes {
@@ -455,7 +480,8 @@ impl Call {
         })
     }
 
-    /// Adds events, lines, calls and payments to those so far.
+    /// Appends events, log lines, nested calls and payments to this call's notes. Fails if the
+    /// events become too long.
     pub(super) fn add_notes(&mut self, notes: Notes) -> Result<(), Failure> {
         self.notes.log.push_str(&notes.log);
         truncate(&mut self.notes.log, MAX_LOG_BYTES);
@@ -477,8 +503,8 @@ impl Call {
         Ok(())
     }
 
-    /// Adds a line for people to the call's log. What is too long is cut off. The caller pays for
-    /// it.
+    /// Appends a human-readable line to the call's log, which is truncated at its size limit. This
+    /// function charges no fuel, so its caller must.
     pub(super) fn note(&mut self, line: &str) {
         self.notes.log.push_str(line);
         self.notes.log.push('\n');

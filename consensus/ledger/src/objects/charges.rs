@@ -1,7 +1,12 @@
-//! Charges each row to its holder, and fails the calls that do not fit.
+//! Accounts for the storage that objects and keys use, and fails calls that exceed a quota.
 //!
-//! A holder's usage is a function of the rows alone, [`charge`]. So no code that writes a row has
-//! to think of quotas, and `audit` can count them again.
+//! Each stored row is charged to its *holder*, the key or object whose storage quota pays for it. A
+//! holder's *usage* is the total size of its rows, as [`charge`] defines it. Usage depends on
+//! nothing but the rows. So code that writes a row need not handle quotas, and `audit` can
+//! recompute every usage.
+//!
+//! The ledger also counts each program's *users*, the objects that refer to it. A program is
+//! deleted once it has no users and no *publisher*, which is a key that pays for storing it.
 
 use super::call::Called;
 use super::failure::refuse;
@@ -15,8 +20,8 @@ use smt_types::operation::Failure;
 use smt_types::{Address, Digest};
 use std::collections::BTreeMap;
 
-/// Who pays for a row. Nobody does for the rows that have bounds of their own, such as lanes and
-/// waiting messages.
+/// Returns the holder that pays for a row, and how much. Returns `None` for rows that have limits
+/// of their own, such as lanes and waiting messages.
 pub(super) fn charge(storage: &Storage, full: &[u8], value: &[u8]) -> Option<Charge> {
     let (object, key) = full.split_first_chunk().map(|(object, key)| (Address(*object), key))?;
     if object == Address::default() {
@@ -31,12 +36,15 @@ pub(super) fn charge(storage: &Storage, full: &[u8], value: &[u8]) -> Option<Cha
             Usage { other: row_cost(full.len(), value.len()), ..Usage::default() },
         ));
     }
-    // A saved row costs as much as its original, so that an upgrade knows what to reserve.
+    // An upgrade saves copies of the old rows under the prefix `SAVED`. The prefix is not charged,
+    // so a copy costs exactly as much as its original. An upgrade can therefore tell in advance how
+    // much storage it must reserve for the copies.
     let own = key.strip_prefix(SAVED).unwrap_or(key);
     let state = row_cost(object.0.len().saturating_add(own.len()), value.len());
     (*own.first()? >= FIRST_KEY_BYTE).then_some((object, Usage { state, ..Usage::default() }))
 }
 
+/// Computes how `changes` would change the usage of their rows' holders.
 fn tally(storage: &Storage, states: &States, changes: &Changes) -> Tally {
     let mut tally = Tally::default();
     for (full, value) in changes {
@@ -47,8 +55,9 @@ fn tally(storage: &Storage, states: &States, changes: &Changes) -> Tally {
     tally
 }
 
-/// Enters changes, and all that follows from them: usages, the users of programs, and the end of a
-/// program that has neither a publisher nor a user. Returns the keys of both.
+/// Applies `changes` to `states` together with their consequences. It updates the holders' usage
+/// and the programs' user counts, and deletes programs that have neither a publisher nor a user.
+/// Returns the keys of all rows written.
 pub(super) fn enter(storage: &Storage, states: &mut States, mut changes: Changes) -> Vec<Bytes> {
     changes.extend(program_rows(storage, states, &changes));
     let (mut tally, mut keys) =
@@ -56,7 +65,8 @@ pub(super) fn enter(storage: &Storage, states: &mut States, mut changes: Changes
     for (full, value) in changes {
         let mut old = None;
         states.replace(&full, value.as_ref(), &mut |value| old = charge(storage, &full, value));
-        // No change sets a usage, so the tally still reads those from before.
+        // The tally reads each holder's old usage from `states`, which this loop is changing. That
+        // is safe, because `changes` never contains a usage row.
         tally.change(states, old, value.and_then(|value| charge(storage, &full, &value)));
         keys.push(full);
     }
@@ -67,8 +77,8 @@ pub(super) fn enter(storage: &Storage, states: &mut States, mut changes: Changes
     keys
 }
 
-/// The changes to the users of programs, and the deletion of abandoned programs. Nobody pays for
-/// these rows.
+/// Returns the rows that update the programs' user counts and delete abandoned programs. No holder
+/// pays for these rows.
 fn program_rows(storage: &Storage, states: &States, changes: &Changes) -> Changes {
     let mut users: BTreeMap<Digest, Users> = BTreeMap::new();
     for (full, value) in changes.iter().filter(|(full, _)| full.starts_with(&storage.registry.0)) {
@@ -100,7 +110,8 @@ fn program_rows(storage: &Storage, states: &States, changes: &Changes) -> Change
     rows
 }
 
-/// What changes and scheduled calls do to their holders' usage.
+/// Computes how `changes`, and the calls that `requests` schedule, would change their holders'
+/// usage.
 pub(super) fn with_requests(
     storage: &Storage,
     states: &States,
@@ -119,7 +130,8 @@ pub(super) fn with_requests(
     tally
 }
 
-/// Refuses a call with which a holder grows beyond its bound. Shrinking always works.
+/// Refuses a call that makes a holder's usage grow beyond its capacity. A call that shrinks the
+/// usage is always allowed.
 fn check(
     storage: &Storage,
     states: &States,
@@ -140,7 +152,7 @@ fn check(
     Ok(())
 }
 
-/// The call as it is if it fits, and else as a failure.
+/// Returns the call unchanged if it fits all quotas, and otherwise turns it into a failure.
 pub(super) fn admit(storage: &Storage, states: &States, called: Called) -> Called {
     match check(storage, states, &called) {
         Ok(()) => called,

@@ -1,7 +1,11 @@
-//! Creates an object for a key or for another object, and runs its `init`.
+//! Creates an object for a key or for another object, and runs the new object's `init` method.
 //!
-//! The storage comes from the creator's own quota. So strangers who make an object create others
-//! can use up what that object was given, and nothing else of its owner's.
+//! The new object's storage comes from the quota of its direct creator. If the creator is an
+//! object, strangers may be able to make it create many objects. They can then use up that object's
+//! quota, but nothing else that belongs to its owner.
+//!
+//! A *family* is a range of addresses that always share a shard. A *sealed* object cannot be
+//! upgraded. A *founded* object is sealed from the start, and has no owner.
 
 use super::bill::Expense;
 use super::call::Call;
@@ -15,38 +19,41 @@ use super::size::{self, Quota, Storage, quota_key, units_for};
 use smt_types::operation::{Failure, NestedCall};
 use smt_types::{Address, Canonical, Digest, Domain, ShardAddress, hash};
 
-/// Fuel of entering a new object into the books.
+/// The fuel for recording a new object in the registry.
 const CREATE_FUEL: u64 = 25_000;
 
 /// An empty CBOR array.
 pub const NO_ARGUMENTS: &[u8] = &[0x80];
 
-/// The object's address in `family` that a hash stands for. Its first eight bytes are scaled into
-/// the family's range.
+/// Maps a hash to an object address in `family`, by scaling the hash's first eight bytes into the
+/// family's range.
 fn address_in(family: ShardAddress, mut hash: [u8; 32]) -> Address {
     let count = u128::from(ShardAddress::count(family.level()));
     let (first, _) = hash.split_first_chunk_mut().expect("a hash has more than eight bytes");
-    // The margin keeps rounding and the later bytes from crossing the borders of the range.
+    // Keep the value away from both ends of its range. Otherwise, rounding in the division or the
+    // remaining bytes of the hash could push the address into a neighbouring family.
     let within = u128::from(u64::from_be_bytes(*first).clamp(1 << 16, u64::MAX - (1 << 16)));
     let scaled = (u128::from(family.index()) << 64 | within).checked_div(count);
     *first = scaled.and_then(|scaled| u64::try_from(scaled).ok()).unwrap_or_default().to_be_bytes();
     Address::of_object(hash)
 }
 
-/// The family in `shard` whose last trits are those of `creator`. That is the creator's own family
-/// if it lives in the shard.
+/// Returns the family in `shard` that corresponds to the family of `creator`. Its address is that
+/// of `shard`, followed by the remaining trits of the creator's family. If the creator lives in
+/// `shard`, this is the creator's own family.
 fn family_of(creator: &Address, shard: ShardAddress) -> ShardAddress {
     let trits = (shard.level()..ShardAddress::MAX_LEVEL).filter_map(|at| creator.family().trit(at));
     trits.fold(shard, |word, trit| word.child(trit).unwrap_or(word))
 }
 
-/// The owner of founded objects. The hashed text is too short for a key, so nobody has this
-/// address.
+/// Returns the placeholder owner of founded objects. The address is the hash of a text that is too
+/// short to be a public key, so nobody can sign for it.
 pub(super) fn no_owner() -> Address {
     Address(hash::hash(Domain::Address, b"no owner").0)
 }
 
-/// The address that the registry of `shard` gives to the object that is founded with these terms.
+/// Returns the address that the registry of `shard` gives to an object founded with this program,
+/// these arguments and this rate for guests.
 #[must_use]
 pub fn founded_address(
     shard: ShardAddress,
@@ -59,8 +66,8 @@ pub fn founded_address(
 }
 
 impl Call {
-    /// In a call of the registry: records a sealed object without an owner, which pays for its own
-    /// program.
+    /// Records a founded object, which is sealed, has no owner and pays for its own program. `self`
+    /// must be a call of the registry.
     pub(super) fn add_founded(&mut self, object: Address, program: Digest) -> Result<(), Failure> {
         self.spend(Expense::Host, CREATE_FUEL, 0)?;
         if self.read(&object_key(&object))?.is_some() {
@@ -72,8 +79,9 @@ impl Call {
         self.write(&object_key(&object), Some(&instance.to_bytes()))
     }
 
-    /// In a call of the registry: records a new object of the caller, in the family of `near` or
-    /// else in the caller's.
+    /// Records a new object for the caller and returns its address. The object is placed in the
+    /// family of `near`, or in the caller's family if `near` is `None`. `self` must be a call of
+    /// the registry.
     pub(super) fn add_object(
         &mut self,
         shard: ShardAddress,
@@ -89,7 +97,8 @@ impl Call {
         }
         let (caller, ordinal) = (self.context.caller, self.context.ordinal);
         let (origin, instance) = if caller.is_object() {
-            // Its units come from the caller and go back to it, so the two must stay in one shard.
+            // The new object's storage units come from the caller and later return to it, so the
+            // two must always share a shard.
             if near.is_some_and(|near| near.family() != caller.family()) {
                 return Err(refuse(
                     "other_family",
@@ -98,11 +107,14 @@ impl Call {
             }
             let creator =
                 self.instance(&self.context.registry, &caller).ok_or_else(unknown_object)?;
-            // Without the seal, the owner could take the money and the storage that a sealed object
-            // passes on.
+            // If the creator is sealed, the new object is sealed too. Otherwise, the owner could
+            // upgrade the new object and take the money and storage that the sealed creator passes
+            // on to it.
             let Instance { owner, is_sealed, .. } = creator;
-            // A stranger may have handed the creator to a publisher, whose deposit its children
-            // must not lock.
+            // An object normally does not pay for a program that its owner has published. But a
+            // stranger may have transferred the creator to the program's publisher, and new objects
+            // must not then tie up that publisher's storage deposit. So if the creator pays for its
+            // program, the objects that it creates pay too.
             let program_bytes =
                 self.program_bytes(&program, (creator.program_bytes == 0).then_some(owner))?;
             let ancestor = Some(self.gas_holder(&caller));
@@ -128,8 +140,8 @@ impl Call {
         self.write(&object_key(&object), Some(&instance.to_bytes())).map(|()| object)
     }
 
-    /// Runs that object's `init` if it has one, and moves the units that it needs from the caller's
-    /// quota.
+    /// Runs the `init` of a new object, if it has one, and moves the storage units that the object
+    /// needs from the caller's quota.
     pub(super) fn initialise(
         &mut self,
         storage: &Storage,
@@ -138,12 +150,13 @@ impl Call {
         arguments: &[u8],
     ) -> Result<(), Failure> {
         if has_init {
-            // How much it needs is known only afterwards. Until then its fuel is the bound.
+            // The storage that `init` needs is known only after it has run. So it runs with an
+            // unlimited quota, bounded only by its fuel.
             self.changes.insert(
                 quota_key(&object),
                 size::row(&Quota { units: u32::MAX, ..Quota::default() }),
             );
-            self.nest(
+            self.run_nested(
                 NestedCall { object, caller: self.context.caller, method: INIT },
                 |shard, inner| shard.init(inner, arguments),
             )??;

@@ -1,8 +1,8 @@
-//! SHA-256 and the verification of signatures, for programs. Each takes its fuel before it works,
-//! whether the input is valid or not.
+//! SHA-256 and signature verification for programs. Each function charges its fuel before it does
+//! any work, whether or not the input is valid.
 
-// The SDK is copied into developers' projects, so the file that both need lies there. A change of
-// it changes the network's rules.
+// The ledger and the SDK share this file. It lives in the SDK, because the SDK is copied into
+// developers' projects. Changing it changes the network's rules.
 #[path = "../../../../sdk/object/src/crypto/algorithms.rs"]
 mod algorithms;
 
@@ -31,7 +31,7 @@ impl Call {
         Ok(algorithms::sha256(bytes))
     }
 
-    /// Whether a signature is valid. A malformed key or signature is not.
+    /// Returns whether a signature is valid. A malformed key or signature counts as invalid.
     pub(super) fn verify_signature(
         &mut self,
         scheme: Scheme,

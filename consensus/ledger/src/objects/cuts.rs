@@ -1,8 +1,14 @@
-//! The objects' state at each epoch cut, with the trie that commits to it: H(ObjectKey, object ‖
-//! key) → H(ObjectValue, value).
+//! The objects' state at each epoch cut, with the trie that commits to it. The trie maps
+//! H(ObjectKey, object ‖ key) to H(ObjectValue, value).
 //!
-//! The live state runs ahead of the cuts, so [`Objects`] keeps each entry's changes until a cut
-//! includes it. It also keeps recent cuts, for proofs, replays and state sync.
+//! The live state runs ahead of the cuts, so [`Objects`] keeps each log entry's changes until a cut
+//! includes that entry. It also keeps recent cuts, for proofs, replays and state sync.
+//!
+//! *Arrivals* are the payments and messages that a cut delivers to objects. Unlike other changes,
+//! they appear in a cut first, and are then copied into the live state.
+//!
+//! The states are copy-on-write maps. To save memory, the live state is *rebased* after a cut: it
+//! is rebuilt from the cut and the later log entries, so that the two states share their pages.
 
 use super::budgets;
 use super::live::LiveObjects;
@@ -27,79 +33,82 @@ use std::collections::VecDeque;
 use std::mem::take;
 use std::sync::Arc;
 
-/// Most memory for earlier cuts, which serve proofs and replays.
+/// The memory limit for earlier cuts, which serve proofs and replays, in bytes.
 const PAST_BYTES_MAX: u64 = 256 << 20;
 
-/// What a changed row costs beside its old version: copies of its page, and of the nodes above it
-/// in the map and in the trie.
+/// The extra memory that changing a row takes while the previous cut is kept, in bytes, not
+/// counting the row's old value. It covers the copies of the row's page and of the nodes above it
+/// in the map and the trie.
 const PATH_BYTES: u64 = PAGE_BYTES as u64 + (1 << 10);
 
-/// The live state is rebased once cuts have taken so many times as many changes as would have to be
-/// applied again.
+/// The ratio that limits the cost of rebasing. A rebase must apply again all changes that are in no
+/// cut yet. It is done only if the cuts since the last rebase have included at least this many
+/// times as many changes.
 const REBASE_RATIO: usize = 8;
 
-/// Cuts that are remembered.
+/// The largest number of cuts that are kept in memory.
 const PAST_CUTS_MAX: usize = 4_096;
 
-/// Entering a changed row takes about as long as hashing and copying so many bytes.
+/// The work of writing a changed row into a cut's state and trie. The unit of work is the time that
+/// it takes to hash and copy one byte.
 const ROW_WORK: usize = 2_048;
 
-/// The same for finding that a row has not changed.
-const LOOK_WORK: usize = 256;
+/// The work of finding that a row is unchanged, in the same unit as `ROW_WORK`.
+const UNCHANGED_ROW_WORK: usize = 256;
 
-/// A key and its new value; none if it is deleted.
+/// A key and its new value, which is `None` if the row is deleted.
 type Row = (Vec<u8>, Option<Vec<u8>>);
 
-/// What a cut does to the objects.
+/// The changes that a cut makes to the objects, and the progress of entering them into the trie.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Settlement {
     end: LogPoint,
     pub(crate) time_us: u64,
-    /// Those of the cut before, with the changes that are entered.
+    /// The states of the previous cut, plus the changes that have been entered so far.
     states: States,
-    /// Changes that are not entered yet. Some restore the value of the cut before.
+    /// The changes that are not entered yet. Some may only restore the previous cut's value.
     open: Changes,
-    /// The entered rows that differ from the cut before, for the store.
+    /// The entered rows that differ from the previous cut, and so must be written to the store.
     changed: Vec<Row>,
     /// See [`Cut::replaced`].
     replaced: u64,
-    /// Rows of the payments and messages that it brings for objects. Only these are not in the live
-    /// state yet.
+    /// The rows of the payments and messages that the cut delivers to objects. These are the only
+    /// changes that the live state does not have yet.
     arrivals: Changes,
-    /// The keys of its operations' records.
+    /// The history keys of the records of the cut's operations.
     pub(crate) operations: Vec<Key>,
 }
 
 impl Settlement {
-    /// The same with the time of its cut.
+    /// Sets the time of the cut.
     pub(crate) fn at(self, time_us: u64) -> Settlement {
         Settlement { time_us, ..self }
     }
 
-    /// Adds a change of the budgets, before anything is entered. Like an arrival, it reaches the
-    /// live state when the cut ends.
+    /// Adds a change of the shard's budgets. Call it before any row is entered. Like an arrival,
+    /// the change reaches the live state when the cut is finished.
     pub(crate) fn change_budgets(&mut self, new: Budgets) {
         for changes in [&mut self.open, &mut self.arrivals] {
             changes.insert(budgets::key(), Some(new.to_bytes().into()));
         }
     }
 
-    /// Whether the trie has all of its changes.
+    /// Returns whether all changes have been entered into the trie.
     pub(crate) fn is_entered(&self) -> bool {
         self.open.is_empty()
     }
 }
 
-/// The states at a cut that has changed them.
+/// A cut that has changed some object, with the state of all objects after it.
 #[derive(Clone, Debug)]
 struct Cut {
     epoch: Epoch,
-    /// When it has replaced the cut before it.
+    /// The time at which this cut replaced the previous one.
     time_us: u64,
-    /// Position of the last entry of the log that it holds.
+    /// The position of the last log entry that this cut includes.
     end: u64,
     states: States,
-    /// The memory that it takes to keep the cut before it too.
+    /// The extra memory needed to keep the previous cut as well as this one, in bytes.
     replaced: u64,
 }
 
@@ -107,29 +116,32 @@ struct Cut {
 #[derive(Clone, Debug)]
 pub(crate) struct Objects {
     live: LiveObjects,
-    /// While the executor works on a copy of the live state: the arrivals that cuts have brought
-    /// since, which that copy lacks.
+    /// The arrivals that cuts have delivered since the live state was lent out, and that the lent
+    /// copy therefore lacks. It is `None` while no copy is lent out.
     lent: Option<Changes>,
-    /// Entries that no cut holds.
+    /// The results of the log entries that have run but are in no cut yet.
     ahead: VecDeque<Run>,
-    /// Changes that cuts have taken since [`Objects::rebase`] last did its work.
+    /// The number of changes that cuts have absorbed since [`Objects::rebase`] last rebuilt the
+    /// live state.
     unshared: usize,
-    /// A cut has ended since it last looked.
+    /// Whether a cut has finished since `rebase` last considered rebuilding the live state.
     is_rebase_due: bool,
     trie: Trie,
-    /// The trie's root at the newest cut. While the next one is executed, the trie is ahead.
+    /// The trie's root at the newest cut. It is kept separately, because the trie changes while the
+    /// next cut executes.
     root: Digest,
     /// The end of the log at the newest cut.
     end: LogPoint,
-    /// The newest cut that has changed something, and those before it, the oldest first. The trie
-    /// retains their versions.
+    /// The recent cuts that changed any object, oldest first. The trie retains their versions.
     cuts: VecDeque<Cut>,
     /// See [`past::age_us_max`].
     past_us_max: u64,
-    /// The version of the trie that a held cut needs, however old it is.
+    /// The trie version of the cut that is being served for state sync. It is retained however old
+    /// it gets.
     pinned: Option<u64>,
     rules: Rules,
-    /// Those of the newest cut. The sequencer asks for them with every item.
+    /// The budgets at the newest cut. They are cached because the sequencer asks for them with
+    /// every item.
     budgets: Budgets,
 }
 
@@ -138,7 +150,7 @@ fn leaf(value: &[u8]) -> Leaf<[u8; 32]> {
 }
 
 impl Objects {
-    /// Objects at the cut of `epoch`.
+    /// Builds the objects and their trie from the states at the cut of `epoch`.
     pub(crate) fn new(
         shard: ShardAddress,
         limits: Limits,
@@ -175,7 +187,7 @@ impl Objects {
         })
     }
 
-    /// The same objects in a shard with this fee account.
+    /// Sets the shard's fee account.
     pub(crate) fn with_fee_account(mut self, account: Option<Address>) -> Objects {
         self.live.fee_account = account;
         self
@@ -191,12 +203,12 @@ impl Objects {
         self.rules
     }
 
-    /// The rates of the buckets after the newest cut.
+    /// Returns the shard's budgets after the newest cut.
     pub(crate) fn budgets(&self) -> Budgets {
         self.budgets
     }
 
-    /// Entries from the next one on are run by `rules`.
+    /// Switches to `rules` for all log entries that have not run yet.
     pub(crate) fn change_rules(&mut self, rules: Rules) {
         self.rules = rules;
         self.live.change_rules(rules);
@@ -207,14 +219,17 @@ impl Objects {
         &self.live
     }
 
-    /// A copy of the live state to run the next entries on.
+    /// Lends out a copy of the live state, on which another thread runs the next log entries.
     pub(crate) fn lend(&mut self) -> Arc<dyn Runner> {
         self.lent.get_or_insert_default();
         Arc::new(Lent(self.live.clone()))
     }
 
-    /// Goes on from what entries have made of that copy. They cannot have seen the arrivals that it
-    /// lacks, so the order does not matter.
+    /// Adopts the copy from `lend` as the live state, after log entries have run on it.
+    ///
+    /// Arrivals that cuts have delivered in the meantime are then applied on top. The log entries
+    /// that ran on the copy cannot depend on these arrivals, so applying them late gives the same
+    /// state.
     pub(crate) fn take_back(&mut self, changes: ObjectChanges) {
         let Runs { live, runs } =
             Arc::unwrap_or_clone(changes.downcast().expect("a ledger gets back what it has lent"));
@@ -224,16 +239,17 @@ impl Objects {
         self.rebase();
     }
 
-    /// Builds the live state again from the newest cut and the entries behind it. Its content stays
-    /// the same. Both apply each change to their own map, so without this they would end up with
-    /// two copies of every page.
+    /// Rebuilds the live state from the newest cut and the later entries, if that is due and cheap
+    /// enough. The content does not change.
+    ///
+    /// The live state and the cuts apply each change to their own copy-on-write map. Without
+    /// rebasing, they would end up with two copies of every page.
     fn rebase(&mut self) {
         if self.lent.is_some() || !take(&mut self.is_rebase_due) {
             return;
         }
-        if self.ahead.iter().map(|run| run.changes.len()).sum::<usize>()
-            > self.unshared / REBASE_RATIO
-        {
+        let changes_to_reapply: usize = self.ahead.iter().map(|run| run.changes.len()).sum();
+        if changes_to_reapply > self.unshared / REBASE_RATIO {
             return;
         }
         let mut states = self.newest().clone();
@@ -251,7 +267,8 @@ impl Objects {
         ran.into_iter().flat_map(|executed| executed.ran).collect()
     }
 
-    /// The entries of a cut whose log ends at `end`. All of them have been run.
+    /// Returns the results of the entries in a cut whose log ends at `end`. All of these entries
+    /// must have run.
     fn runs(&self, end: LogPoint) -> impl Iterator<Item = &Run> {
         self.ahead.iter().take_while(move |run| run.position <= end.position)
     }
@@ -261,20 +278,23 @@ impl Objects {
         self.runs(end).flat_map(|run| run.sent.clone()).collect()
     }
 
-    /// What the registry pays to the fee account for spent gas, with a cut whose log ends at `end`.
+    /// Returns the fees for spent gas that the registry pays to the fee account in a cut whose log
+    /// ends at `end`.
     pub(crate) fn gas_fees(&self, end: LogPoint) -> Amount {
         self.runs(end)
             .try_fold(Amount::ZERO, |sum, run| sum.checked_add(run.gas_fees))
             .expect("the registry's account holds them")
     }
 
-    /// The room for the messages of the next cut. It is judged by the newest cut, because replicas
-    /// have run the log to different entries.
+    /// Returns how many more messages the objects' queues can accept in the next cut. All replicas
+    /// must get the same result, but their live states may have run the log up to different
+    /// entries. So the result is computed from the newest cut.
     pub(crate) fn room(&self) -> Room<'_> {
         Room::new(self.newest(), self.live.limits.arrivals_max)
     }
 
-    /// What a cut changes whose log ends at `end`. `arrivals`: what it brings for objects.
+    /// Collects the changes of a cut whose log ends at `end`. `arrivals` has the rows of the
+    /// payments and messages that the cut delivers to objects.
     pub(crate) fn settle(&self, end: LogPoint, arrivals: Changes) -> Settlement {
         let last = if planted(Bug::LiveObjectState) {
             LogPoint { position: u64::MAX, ..end }
@@ -295,7 +315,7 @@ impl Objects {
         }
     }
 
-    /// Bytes that the entries in no cut have used.
+    /// Returns how much of the byte budget has been used by log entries that are in no cut yet.
     pub(crate) fn uncut_bytes(&self) -> u64 {
         let [live, cut] = [&self.live.states, self.newest()]
             .map(|states| super::queue::budget(states).total.bytes);
@@ -307,8 +327,8 @@ impl Objects {
         self.cuts.back().map_or(&self.live.states, |cut| &cut.states)
     }
 
-    /// Enters the next changes of a cut into its states and into the trie: `count` small rows, or
-    /// fewer large ones.
+    /// Writes the next changes of a cut into the cut's state and into the trie. One call handles
+    /// about `count` small rows, or fewer large ones.
     pub(crate) fn enter(&mut self, settlement: &mut Settlement, count: usize) {
         let Settlement { states, open, changed, replaced, .. } = settlement;
         let (mut leaves, mut work) = (Vec::new(), count.saturating_mul(ROW_WORK));
@@ -317,7 +337,7 @@ impl Objects {
         {
             let old = states.get(&key);
             if old == value.as_deref() {
-                work = work.saturating_sub(LOOK_WORK);
+                work = work.saturating_sub(UNCHANGED_ROW_WORK);
                 continue;
             }
             let length = |value: Option<&[u8]>| value.map_or(0, <[u8]>::len);
@@ -332,7 +352,7 @@ impl Objects {
         self.trie.update(&leaves).expect("values are short and without a sum");
     }
 
-    /// The trie has all of a cut's changes. Returns them, for the store.
+    /// Completes a cut whose changes are all in the trie. Returns the changed rows for the store.
     pub(crate) fn finish(&mut self, epoch: Epoch, settlement: Settlement) -> Vec<Row> {
         let Settlement { end, time_us, states, changed, replaced, arrivals, .. } = settlement;
         match &mut self.lent {
@@ -356,7 +376,7 @@ impl Objects {
         changed
     }
 
-    /// Forgets the oldest cuts beyond the limits.
+    /// Drops the oldest cuts until the limits on memory, number and age hold.
     fn forget(&mut self) {
         let mut replaced: u64 = self.cuts.iter().skip(1).map(|cut| cut.replaced).sum();
         let since_us =
@@ -380,21 +400,23 @@ impl Objects {
         self.forget();
     }
 
-    /// The trie and the states at the cut of `epoch`. `None` if they are not remembered.
+    /// Returns the trie and the states at the cut of `epoch`, or `None` if that cut is no longer in
+    /// memory.
     fn at(&self, epoch: Epoch) -> Option<(View<'_>, &States)> {
         let later = self.cuts.partition_point(|cut| cut.epoch <= epoch);
         let cut = self.cuts.get(later.checked_sub(1)?)?;
         Some((self.trie.view(cut.epoch.0)?, &cut.states))
     }
 
-    /// The state at the newest remembered cut before an entry of the log.
+    /// Returns the state at the newest cut in memory that ends before the log entry at `position`.
     pub(crate) fn before(&self, position: u64) -> Option<LiveObjects> {
         let later = self.cuts.partition_point(|cut| cut.end < position);
         let cut = self.cuts.get(later.checked_sub(1)?)?;
         Some(self.live.at(cut.states.clone(), cut.end))
     }
 
-    /// A value at the cut of `epoch`, or its absence, with the proof against the root of then.
+    /// Returns a value, or its absence, at the cut of `epoch`, with a proof against that cut's
+    /// root.
     pub(crate) fn prove(
         &self,
         epoch: Epoch,
@@ -406,7 +428,8 @@ impl Objects {
         Some((value, view.prove(&trie_key(object, key))))
     }
 
-    /// Keeps the newest cut readable until [`Objects::unpin`], whatever is forgotten meanwhile.
+    /// Keeps the newest cut readable until [`Objects::unpin`], even after it would normally be
+    /// dropped.
     pub(crate) fn pin(&mut self) -> Pinned {
         let cut = self.cuts.back().expect("the newest cut is never forgotten");
         self.pinned = Some(cut.epoch.0);

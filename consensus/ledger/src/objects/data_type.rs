@@ -1,5 +1,5 @@
-//! The types of data in a description. `docs/reference/data-types.md` has their JSON and their
-//! bytes.
+//! The types that a program's description uses for arguments, answers and stored values.
+//! `docs/reference/data-types.md` specifies their JSON and binary forms.
 
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Error, IntoDeserializer, MapAccess, Visitor};
@@ -10,14 +10,14 @@ use std::fmt;
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Named {
-    /// Its name.
+    /// The name of the argument or field.
     pub name: String,
-    /// Its type.
+    /// The type of the argument or field.
     #[serde(rename = "type")]
     pub of: Type,
 }
 
-/// A type without parts.
+/// A primitive type, which contains no other types.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 #[expect(missing_docs, reason = "each is the Rust type of that name")]
@@ -45,7 +45,7 @@ pub enum Plain {
 /// A type of data.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Type {
-    /// A type without parts.
+    /// A primitive type.
     Plain(Plain),
     /// A value, or null.
     Option {
@@ -54,50 +54,51 @@ pub enum Type {
     },
     /// An array.
     List {
-        /// Type of its items.
+        /// The type of the items.
         list: Box<Type>,
     },
     /// A string of bytes of a fixed length.
     Bytes {
-        /// Its length.
+        /// The length in bytes.
         bytes: usize,
     },
     /// An array of a fixed length.
     Array {
-        /// Type of its items.
+        /// The type of the items.
         array: Box<Type>,
-        /// Its length.
+        /// The number of items.
         len: usize,
     },
     /// An array of distinct items.
     Set {
-        /// Type of its items.
+        /// The type of the items.
         set: Box<Type>,
     },
     /// An array of pairs with distinct keys.
     Map {
-        /// Type of its keys.
+        /// The type of the keys.
         key: Box<Type>,
-        /// Type of its values.
+        /// The type of the values.
         map: Box<Type>,
     },
-    /// An array with a type for each place.
+    /// A tuple, encoded as an array with its own type at each position.
     Tuple {
         /// The types.
         tuple: Vec<Type>,
     },
-    /// An array of named fields.
+    /// A struct, encoded as an array of its fields.
     Record {
-        /// Its name.
+        /// The name of the struct.
         record: String,
-        /// Its fields.
+        /// The fields, in order.
         fields: Vec<Named>,
     },
-    /// An enum: the number of a variant, or an array of that number and its fields.
+    /// An enum, encoded as the number of a variant, or as an array of that number and the variant's
+    /// fields.
     Choice {
-        /// Its name.
+        /// The name of the enum.
         choice: String,
-        /// Its variants.
+        /// The variants, in order.
         cases: Vec<Case>,
     },
 }
@@ -106,20 +107,20 @@ pub enum Type {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
 pub struct Case {
-    /// Its name.
+    /// The name of the variant.
     pub name: String,
-    /// Its fields. Unnamed ones are called `0`, `1` and so on.
+    /// The variant's fields. Unnamed fields are called `0`, `1` and so on.
     pub fields: Vec<Named>,
 }
 
 impl Case {
-    /// Whether it has no fields.
+    /// Returns whether the variant has no fields.
     #[must_use]
     pub fn is_unit(&self) -> bool {
         self.fields.is_empty()
     }
 
-    /// Whether its fields are unnamed.
+    /// Returns whether the variant's fields are unnamed.
     #[must_use]
     pub fn is_tuple(&self) -> bool {
         self.fields.iter().enumerate().all(|(place, field)| field.name == place.to_string())
@@ -146,12 +147,14 @@ impl<'de> Visitor<'de> for CaseVisitor {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Case, A::Error> {
-        // This is the derived function.
+        // Because of `remote = "Self"`, this calls the derived inherent function and does not
+        // recurse.
         Case::deserialize(MapAccessDeserializer::new(map))
     }
 }
 
-/// By hand, because serde's untagged enums copy and read a nested type once more at each level.
+/// This is implemented by hand for speed. With serde's untagged enums, a nested type would be
+/// copied and parsed again at each level of nesting.
 impl<'de> Deserialize<'de> for Type {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Type, D::Error> {
         deserializer.deserialize_any(TypeVisitor)
@@ -201,7 +204,8 @@ impl<'de> Visitor<'de> for TypeVisitor {
 const KINDS_OF_TYPES: &str = "a type is one of option, list, set, tuple, bytes, array with len, \
                               map with key, record with fields, and choice with cases";
 
-/// A member of the JSON object of a type. Boxed slices keep no spare room.
+/// One member of the JSON object that describes a type. Lists are boxed slices, so that they keep
+/// no spare capacity.
 enum Member {
     Whole(Type),
     Array(Box<Type>),
@@ -239,20 +243,21 @@ impl Member {
 }
 
 impl Type {
-    /// How many types lie inside each other, this one included.
+    /// Returns the nesting depth of this type, which is 1 if it contains no other type.
     pub(super) fn depth(&self) -> usize {
-        self.most_of_parts(Type::depth).saturating_add(1)
+        self.max_over_parts(Type::depth).saturating_add(1)
     }
 
-    /// The greatest product of the lengths of arrays that lie inside each other.
+    /// Returns the most items that any fixed-length array in this type holds. The lengths of nested
+    /// arrays are multiplied, so an array of 3 arrays of 4 items counts as 12.
     pub(super) fn array_items(&self) -> usize {
         let own =
             if let Type::Bytes { bytes: len } | Type::Array { len, .. } = self { *len } else { 1 };
-        self.most_of_parts(Type::array_items).max(1).saturating_mul(own.max(1))
+        self.max_over_parts(Type::array_items).max(1).saturating_mul(own.max(1))
     }
 
-    /// The greatest measure of the types that lie directly in this one; 0 if there are none.
-    fn most_of_parts(&self, measure: fn(&Type) -> usize) -> usize {
+    /// Returns the largest `measure` of the types directly inside this one, or 0 if there are none.
+    fn max_over_parts(&self, measure: fn(&Type) -> usize) -> usize {
         self.parts().into_iter().map(measure).max().unwrap_or(0)
     }
 
@@ -276,7 +281,7 @@ impl Type {
 }
 
 impl Plain {
-    /// The least and the greatest value of a type of integers.
+    /// Returns the minimum and maximum of an integer type, or `None` for any other type.
     #[must_use]
     pub fn integers(self) -> Option<(i128, u128)> {
         macro_rules! range {
@@ -306,7 +311,7 @@ impl fmt::Display for Plain {
     }
 }
 
-/// As people write it: `list of Message`.
+/// Formats the type for people, such as `list of Message`.
 impl fmt::Display for Type {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -5,8 +5,10 @@ use super::failure::refuse;
 use smt_types::operation::Failure;
 use std::fmt::{self, Display};
 
-/// What is wrong with a module. Replicas must agree on an outcome's text, so a library's words are
-/// kept apart from ours.
+/// The reason why a module is refused.
+///
+/// `text` is our own wording, and `detail` is a library's error message. They are kept apart
+/// because all replicas must agree on the text of a call's outcome, so only `text` may go into it.
 #[derive(Debug)]
 pub(super) struct Defect {
     text: String,
@@ -18,12 +20,13 @@ impl Defect {
         Defect { text: text.into(), detail: None }
     }
 
-    /// A defect that a library has found, with its `error`.
+    /// Creates a defect that a library has reported as `error`.
     pub(super) fn found(text: impl Into<String>, error: impl Display) -> Defect {
         Defect { text: text.into(), detail: Some(error.to_string()) }
     }
 
-    /// The outcome of a call that publishes the module. The library's words go into the call's log.
+    /// Returns the failure for a call that tries to publish the module. The library's message goes
+    /// only into the call's log.
     pub(super) fn refusal(self, call: &mut Call) -> Failure {
         self.detail.iter().for_each(|detail| call.note(detail));
         refuse("bad_module", self.text)
@@ -37,7 +40,8 @@ impl Display for Defect {
     }
 }
 
-/// For tools, which show all there is to know. Never for an outcome.
+/// This conversion is for developer tools, and includes the library's message. Never use it for an
+/// outcome that replicas must agree on.
 impl From<Defect> for Failure {
     fn from(defect: Defect) -> Failure {
         refuse("bad_module", defect.to_string())

@@ -1,7 +1,11 @@
-//! The registry's work on quotas: it sells units, moves them between holders, and buys them back.
+//! How the registry sells storage units, moves them between holders, and buys them back.
 //!
-//! The deposits are part of the registry's balance. Units that move or are released take their
-//! share of the quota's deposit with them, so nobody gains by a change of the price.
+//! A *holder* is a key or an object. Its *quota* is its units together with the *deposit*, the
+//! money that was paid for them. The deposits are part of the registry's balance.
+//!
+//! When units are moved or released, a proportional share of the deposit goes with them. A holder
+//! thus gets back what was paid, not the current price, and cannot profit from a change of the
+//! price.
 
 use super::bill::Expense;
 use super::call::{Call, READ_FUEL, WRITE_FUEL};
@@ -12,7 +16,7 @@ use super::state::{Bytes, Changes, States};
 use smt_types::operation::Failure;
 use smt_types::{Address, Amount, Canonical, Prices};
 
-/// The memo of what is left of a payment that has bought units.
+/// The memo of the payment that returns the change after a purchase of units.
 const CHANGE: &str = "storage: change";
 
 impl Quota {
@@ -23,7 +27,8 @@ impl Quota {
         })
     }
 
-    /// So many units with their share of the deposit, and the rest.
+    /// Splits off `units` units with their share of the deposit. Returns that part and the
+    /// remainder.
     fn split(self, units: u32) -> Option<(Quota, Quota)> {
         let share =
             u128::from(self.deposit.0).checked_mul(units.into())?.checked_div(self.units.into())?;
@@ -36,19 +41,24 @@ impl Quota {
     }
 }
 
-/// Units have a cap and deposits are part of the supply, so this does not happen.
+/// Returns the failure for an overflow. It cannot occur in practice, because units are capped and
+/// deposits are part of the supply.
 fn overflow() -> Failure {
     refuse("overflow", "the quota is too large")
 }
 
 impl Call {
-    /// Reads a row of `size.rs`.
-    pub(super) fn tallied<T: Canonical + Default>(&mut self, key: &Bytes) -> Result<T, Failure> {
+    /// Reads one of the accounting rows that `size.rs` defines, and charges fuel for it. A missing
+    /// row reads as the default value.
+    pub(super) fn read_accounting_row<T: Canonical + Default>(
+        &mut self,
+        key: &Bytes,
+    ) -> Result<T, Failure> {
         self.spend(Expense::Read, READ_FUEL, 0)?;
         Ok(size::value(self.get(key)))
     }
 
-    /// Writes or deletes a row of the ledger's own.
+    /// Writes or deletes one of the ledger's internal rows, and charges fuel for it.
     pub(super) fn set_row(&mut self, key: Bytes, row: Option<Bytes>) -> Result<(), Failure> {
         if self.is_query {
             return Err(read_only());
@@ -58,8 +68,8 @@ impl Call {
         Ok(())
     }
 
-    /// Buys units for `holder` with an amount that the caller has paid, until its quota has
-    /// `target`. Pays the rest back.
+    /// Buys units for `holder` with `amount`, which the caller has paid. If `target` is given, it
+    /// stops when the quota has that many units. The rest of the money is paid back to the caller.
     pub(super) fn buy(
         &mut self,
         prices: &Prices,
@@ -67,8 +77,10 @@ impl Call {
         target: Option<u32>,
         amount: Amount,
     ) -> Result<(), Failure> {
-        let (quota, in_use): (Quota, u32) =
-            (self.tallied(&quota_key(holder))?, self.tallied(&units_key())?);
+        let (quota, in_use): (Quota, u32) = (
+            self.read_accounting_row(&quota_key(holder))?,
+            self.read_accounting_row(&units_key())?,
+        );
         let wanted = target.map_or(u32::MAX, |target| target.saturating_sub(quota.units));
         let (units, cost) = purchase(prices, in_use, wanted, amount).ok_or_else(overflow)?;
         if units == 0 {
@@ -86,7 +98,7 @@ impl Call {
             });
         }
         let rest = amount.checked_sub(cost).ok_or_else(overflow)?;
-        // A rest that does not cover the fee of its way back joins the deposit.
+        // If the change does not exceed the fee for paying it back, it is added to the deposit.
         let is_refunded = self.pay_out(prices, rest, CHANGE)? != Amount::ZERO;
         self.give(holder, Quota { units, deposit: if is_refunded { cost } else { amount } })?;
         self.set_row(units_key(), size::row(&in_use.checked_add(units).ok_or_else(overflow)?))
@@ -99,8 +111,8 @@ impl Call {
         self.give(object, moved)
     }
 
-    /// Gives up free units of `holder`, and pays their deposit to the caller. Returns what the
-    /// caller gets.
+    /// Releases unused units of `holder`, and pays their deposit to the caller. Returns the amount
+    /// that the caller receives.
     pub(super) fn release(
         &mut self,
         prices: &Prices,
@@ -108,14 +120,16 @@ impl Call {
         units: u32,
     ) -> Result<Amount, Failure> {
         let (freed, in_use): (Quota, u32) =
-            (self.take(holder, units)?, self.tallied(&units_key())?);
+            (self.take(holder, units)?, self.read_accounting_row(&units_key())?);
         self.set_row(units_key(), size::row(&in_use.checked_sub(units).ok_or_else(overflow)?))?;
         self.pay_out(prices, freed.deposit, "storage: released")
     }
 
-    /// Pays the caller what the fee leaves of `amount`, and returns that. An object gets all of it
-    /// with the reply to its message, because it could refuse a payment, which would then belong to
-    /// nobody.
+    /// Pays `amount` minus the payment fee to the caller, and returns what was paid.
+    ///
+    /// If the caller is an object, no payment is made, because the object could refuse it and the
+    /// money would then belong to nobody. Instead, the full amount is attached to the reply to the
+    /// object's message.
     pub(super) fn pay_out(
         &mut self,
         prices: &Prices,
@@ -129,9 +143,10 @@ impl Call {
         self.transfer(self.context.caller, paid, memo.into()).map(|()| paid)
     }
 
-    /// Takes units that hold no rows out of a quota.
+    /// Removes unused units from a holder's quota, and returns them with their share of the
+    /// deposit.
     fn take(&mut self, holder: &Address, units: u32) -> Result<Quota, Failure> {
-        let quota: Quota = self.tallied(&quota_key(holder))?;
+        let quota: Quota = self.read_accounting_row(&quota_key(holder))?;
         let free = quota.units.saturating_sub(units_for(usage(self.states(), holder).bytes()));
         let Some((taken, rest)) = quota.split(units).filter(|_| units <= free) else {
             let text = format!(
@@ -145,12 +160,16 @@ impl Call {
     }
 
     fn give(&mut self, holder: &Address, more: Quota) -> Result<(), Failure> {
-        let quota = self.tallied::<Quota>(&quota_key(holder))?.plus(more).ok_or_else(overflow)?;
+        let quota = self
+            .read_accounting_row::<Quota>(&quota_key(holder))?
+            .plus(more)
+            .ok_or_else(overflow)?;
         self.set_row(quota_key(holder), size::row(&quota))
     }
 }
 
-/// The rows that move the whole quota of a removed object to its creator or owner.
+/// Returns the changes that move the whole quota of a removed object to `heir`, which is the
+/// object's creator or owner.
 pub(super) fn hand_back(states: &States, object: &Address, heir: &Address) -> Changes {
     let both = size::quota(states, heir).plus(size::quota(states, object));
     let both = both.expect("units have a cap, and the registry's balance holds both deposits");

@@ -1,4 +1,5 @@
-//! What an object offers: the JSON text that its module carries.
+//! A program's description: the JSON text in its module that declares its state, methods and
+//! events.
 
 use super::data_type::{Named, Type};
 use super::defect::Defect;
@@ -7,7 +8,7 @@ use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::fmt;
 
-/// The only interface between node and module so far.
+/// The version of the interface between node and module. Only one version exists.
 const ABI: u32 = 1;
 
 /// Longest description, in bytes.
@@ -18,24 +19,25 @@ const INDEXES_MAX: usize = 64;
 const METHODS_MAX: usize = 256;
 const EVENTS_MAX: usize = 64;
 
-/// Most types inside each other.
+/// The deepest allowed nesting of types.
 const NESTING_MAX: usize = 16;
 
-/// Most items of an array of fixed length, times those of the arrays in it. A client in Rust has
-/// them all on its stack.
+/// The most items in a fixed-length array. For nested arrays, the limit applies to the product of
+/// their lengths. It exists because a Rust client holds all the items on its stack.
 const ARRAY_ITEMS_MAX: usize = 64 << 10;
 
 /// Longest name of a field of the state or of an event, in bytes.
 const MAX_NAME_BYTES: usize = 64;
 
-/// An object pays in advance for its record, in which an upgrade lists the fields and indexes that
-/// it works on.
+/// The limit on the bytes needed to list all fields and indexes. An upgrade stores such a list in
+/// the object's registry record, and the object pays for that space in advance.
 const PREFIX_BYTES_MAX: usize = FIELDS_MAX * (MAX_NAME_BYTES + 5);
 
 /// The method that converts the state for a new version. Clients cannot call it.
 pub const UPGRADE: u32 = 0;
 
-/// The method that runs when an object is created. The ids from here on belong to the SDK.
+/// The id of the method that runs when an object is created. This id and all higher ones are
+/// reserved for the SDK.
 pub const INIT: u32 = 0xFFFF_FF00;
 
 /// An object's name, state, methods and events.
@@ -46,18 +48,18 @@ pub struct Description {
     pub abi: u32,
     /// Name of the type.
     pub name: String,
-    /// For people.
+    /// The program's documentation.
     pub text: String,
     /// Fields of the state.
     pub state: Vec<Field>,
-    /// What can be called.
+    /// The program's methods.
     pub methods: Vec<Method>,
     /// The events whose types clients know. A program can emit others too.
     #[serde(default)]
     pub events: Vec<Event>,
 }
 
-/// What the descriptions of all interfaces have in common.
+/// The only field that descriptions have in every version of the interface between node and module.
 #[derive(Deserialize)]
 struct Interface {
     abi: u32,
@@ -69,26 +71,26 @@ struct Interface {
 pub struct Event {
     /// The name that it is emitted with: 1 to 64 ASCII letters, digits and `_`.
     pub name: String,
-    /// For people.
+    /// The event's documentation.
     pub text: String,
-    /// Type of its values. Only the program vouches for it: the network does not check what is
-    /// emitted.
+    /// The type of the event's values. The network does not check that emitted values have this
+    /// type.
     #[serde(rename = "type")]
     pub of: Type,
 }
 
-/// How a field is kept. A plain field and a value have one entry, a list and a table have one for
-/// each item.
+/// How a field is stored. `Plain` and `Value` fields take one entry, while lists and tables take
+/// one entry per item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum FieldKind {
-    /// Read before each call and written after it.
+    /// A single value that is read before each call and written after it.
     Plain,
-    /// Read when it is asked for.
+    /// A single value that is read on demand.
     Value,
     /// A value for each user who is online.
     Presence,
-    /// Values by number.
+    /// A list of values, indexed by number.
     List,
     /// Rows in the order of their keys. A map is a table without indexes.
     Table,
@@ -98,16 +100,16 @@ pub enum FieldKind {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Field {
-    /// Its name, which its keys begin with.
+    /// The field's name, which is the prefix of its keys.
     pub name: String,
-    /// How it is kept.
+    /// How the field is stored.
     pub kind: FieldKind,
     /// Type of a table's keys.
     pub key: Option<Type>,
-    /// Type of its values.
+    /// The type of the field's values.
     #[serde(rename = "type")]
     pub of: Type,
-    /// The fields of a table's rows that form their key. None in a map.
+    /// The fields of a table's rows that form the key. It is empty for a map.
     #[serde(default)]
     pub key_fields: Vec<String>,
     /// Whether the table numbers its rows itself.
@@ -122,29 +124,29 @@ pub struct Field {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Index {
-    /// Its name.
+    /// The index's name.
     pub name: String,
-    /// The fields by which it orders the rows.
+    /// The fields by which the index orders the rows.
     pub fields: Vec<String>,
-    /// Their type.
+    /// The type of the index's key, which consists of `fields`.
     pub key: Type,
-    /// Whether no two rows may agree in them.
+    /// Whether each row must have a different key in this index.
     pub unique: bool,
 }
 
-/// Whether a method may change the state.
+/// The kind of a method, which determines who calls it and whether it may change the state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum MethodKind {
-    /// It only reads.
+    /// A method that only reads the state.
     Getter,
-    /// It needs an operation.
+    /// A method that may change the state, so clients must call it with an operation.
     Mutator,
-    /// The ledger calls it for each payment to the object. Nobody else can.
+    /// A method that only the ledger calls, for each payment to the object.
     Receiver,
-    /// The ledger calls it with the reply to a message of the object. Nobody else can.
+    /// A method that only the ledger calls, with the reply to a message that the object has sent.
     Reply,
-    /// The ledger calls it once, when it creates the object. Nobody else can.
+    /// A method that only the ledger calls, once, when it creates the object.
     Init,
 }
 
@@ -152,17 +154,18 @@ pub enum MethodKind {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Method {
-    /// What operations call it by. Names may change, ids may not.
+    /// The number by which operations call the method. An upgrade may rename a method, but must
+    /// keep its id.
     pub id: u32,
-    /// Its name.
+    /// The method's name.
     pub name: String,
-    /// Whether it may change the state.
+    /// The method's kind.
     pub kind: MethodKind,
-    /// For people.
+    /// The method's documentation.
     pub text: String,
-    /// Its arguments.
+    /// The method's arguments.
     pub arguments: Vec<Named>,
-    /// Type of its answer.
+    /// The type of the method's answer.
     pub returns: Type,
     /// Whether a message that calls it may carry money.
     #[serde(default)]
@@ -170,10 +173,10 @@ pub struct Method {
 }
 
 impl Description {
-    /// Reads the text that a module carries.
+    /// Parses and validates the description that a module carries.
     ///
     /// # Errors
-    /// What is wrong with it.
+    /// Returns a text that explains what is wrong with the description.
     pub fn read(text: &str) -> Result<Description, String> {
         Description::parse(text).map_err(|defect| defect.to_string())
     }
@@ -186,7 +189,8 @@ impl Description {
             "Shorten the doc comments of its methods",
         )?;
         let parsed = serde_json::from_str::<Description>(text);
-        // A later interface may have other fields.
+        // A later interface version may have other fields. So if parsing fails, read the version
+        // alone and report a mismatch of versions first.
         let abi = parsed
             .as_ref()
             .map(|found| found.abi)
@@ -245,8 +249,8 @@ impl Description {
         }
     }
 
-    /// The most that an upgrade stores to list all fields and indexes: their names, separators, and
-    /// 4 bytes for each length.
+    /// Returns the most bytes that an upgrade stores to list all fields and indexes. It counts
+    /// their names, the separators, and 4 bytes for each length.
     fn prefix_bytes(&self) -> usize {
         let of_field = |field: &Field| -> usize {
             let indexes =
@@ -307,13 +311,14 @@ impl Description {
 }
 
 impl Method {
-    /// Whether clients and other objects can call it.
+    /// Returns whether clients and other objects can call the method.
     #[must_use]
     pub fn is_callable(&self) -> bool {
         self.id != UPGRADE && matches!(self.kind, MethodKind::Getter | MethodKind::Mutator)
     }
 
-    /// Whether it is also the program's own, and not the SDK's. Tools offer only these.
+    /// Returns whether the method is callable and belongs to the program instead of the SDK. Tools
+    /// list only such methods.
     #[must_use]
     pub fn is_listed(&self) -> bool {
         self.is_callable() && self.id < INIT

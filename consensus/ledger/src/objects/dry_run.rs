@@ -23,10 +23,11 @@ use smt_types::{Address, Amount, Canonical as _, Digest};
 type Object = ([u8; 32], [u8; 32], u64, Vec<(Vec<u8>, Vec<u8>)>);
 type Request = (Object, ([u8; 32], u64, u64, u32, Vec<u8>));
 
-/// Runs the call of a request, and returns the reply.
+/// Runs the call that `request` describes, and returns the encoded reply.
 ///
 /// # Errors
-/// The module is refused, or the request is malformed. That the call fails is part of the reply.
+/// Fails if the module is refused or the request is malformed. A failed call is no error, but is
+/// reported in the reply.
 pub fn dry_run(module: &[u8], request: &[u8]) -> Outcome {
     let ((object, owner, balance, state), (caller, time_ms, ordinal, method, arguments)): Request =
         ciborium::from_reader(request).map_err(|error| {

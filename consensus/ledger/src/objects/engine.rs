@@ -11,10 +11,13 @@
 //!
 //! | what happens | result |
 //! | --- | --- |
-//! | a module traps, or the engine refuses it | a failure in our own words |
-//! | the engine panics while it compiles a module or first starts it | `bad_module`: only the module can be the cause |
-//! | the machine has no memory left | a panic, which stops the replica |
-//! | a host function panics, or the engine does during a call | the same; on x86-64 the process aborts, because the interpreter cannot unwind |
+//! | A module traps, or the engine refuses it. | The call fails with our own text, not the engine's. |
+//! | The engine panics while it compiles a module or first starts it. | The call fails with `bad_module`, because only the module can be the cause. |
+//! | The machine has no memory left. | A panic stops the replica. |
+//! | A host function panics, or the engine panics during a call. | The panic stops the replica. On x86-64 the process aborts, because the interpreter cannot unwind. |
+//!
+//! The interpreter is compiled with overflow checks, although they make it a fifth slower. It runs
+//! strangers' modules with unsafe code, where a panic is better than a wrapped offset.
 
 use super::call::{Call, Context, MAX_FUEL};
 use super::defect::Defect;
@@ -34,25 +37,29 @@ use wasmi::{
     CompilationMode, Config, CustomFuelCosts, Engine, Error, Linker, OperatorCost, Store, TrapCode,
 };
 
-/// Functions that may be active at once, and the bytes of their locals and operands.
+/// The limits of the call stack: its depth in functions, and the bytes of their locals and
+/// operands.
 const DEPTH_MAX: usize = 512;
 const STACK_BYTES_MAX: usize = 256 << 10;
 
-/// Bytes that an instruction fills, copies or adds to the memory for one unit of fuel.
+/// The number of bytes that one unit of fuel pays for when an instruction fills, copies or grows
+/// memory.
 const BYTES_PER_FUEL: u32 = 16;
 
 const _: () = assert!(PAGE_FUEL * BYTES_PER_FUEL as u64 == 64 << 10);
 
-/// Decoding a byte of a refusal costs as much as moving so many.
+/// Decoding one byte of a refusal costs as much fuel as copying this many bytes.
 const REFUSAL_WEIGHT: usize = 8;
 
-/// A module whose only function is invalid. The engine keeps its compiler's buffers for the next
-/// function, unless that one fails. They can be several times as large as the code, so compiling
-/// this last frees them.
+/// A module whose only function is invalid. Compiling it frees the compiler's buffers.
+///
+/// After a successful compilation, the engine keeps its buffers for reuse, and they can be several
+/// times as large as the code. It drops them only when a compilation fails. So this module is
+/// compiled after each real one.
 const INVALID: &[u8] =
     b"\0asm\x01\0\0\0\x01\x04\x01\x60\0\0\x03\x02\x01\0\x0a\x05\x01\x03\0\x1a\x0b";
 
-/// How the engine's errors and panics say that an allocation has failed.
+/// The text by which the engine's errors and panics report a failed allocation.
 const NO_MEMORY: &str = "out of system memory";
 
 /// A compiled module.
@@ -72,11 +79,12 @@ impl fmt::Debug for Module {
     }
 }
 
-/// An engine with the functions that modules import. Each module has its own: an engine keeps the
-/// code of all its modules until it ends.
+/// Creates an engine and a linker with the host functions. Each module gets its own engine, because
+/// an engine frees compiled code only when it is dropped.
 fn linker() -> Linker<Run> {
     let mut config = Config::default();
-    // The other two prices are for compiling during a call.
+    // The engine charges for translation and validation only if it compiles lazily during a call.
+    // Our modules are compiled in advance, so these prices are 0.
     let copying = CustomFuelCosts {
         bytes_copied_per_fuel: BYTES_PER_FUEL,
         fuel_per_bytes_translated: 0,
@@ -100,8 +108,8 @@ fn linker() -> Linker<Run> {
     host::functions(&Engine::new(&config)).expect("no function is defined twice")
 }
 
-/// The instructions whose price is not the engine's own, which is 1 for nearly all. Each price is
-/// for the worst case, which `scripts/fuzz programs` measures.
+/// Returns the fuel prices of instructions. Those not listed keep the engine's default, which is 1
+/// for nearly all. Each price covers the worst case, which `scripts/fuzz programs` measures.
 fn instruction_fuel() -> OperatorCost {
     let mut cost = OperatorCost::default();
     macro_rules! prices {
@@ -113,8 +121,9 @@ fn instruction_fuel() -> OperatorCost {
         2: loop_ i64_const f32_const f64_const;
         3: local_tee select typed_select;
         8: call;
-        // These need no other instruction to bring an operand, and in a random order the processor
-        // mispredicts each of them.
+        // Each of these instructions can follow another directly, with no instruction in between to
+        // supply operands and pay fuel. If a program mixes them in a random order, the CPU
+        // mispredicts the interpreter's jump to each one.
         2: global_get global_set if_ i32_eqz i64_eqz i32_clz i32_ctz i32_popcnt i64_clz i64_ctz i64_popcnt i32_wrap_i64 i64_extend_i32_s
             i32_extend8_s i32_extend16_s i64_extend8_s i64_extend16_s i64_extend32_s ref_is_null
             f32_abs f32_neg f64_abs f64_neg i32_reinterpret_f32 i64_reinterpret_f64 f32_reinterpret_i32 f64_reinterpret_i64
@@ -139,7 +148,7 @@ fn instruction_fuel() -> OperatorCost {
 }
 
 impl Module {
-    /// Checks a module's structure and compiles it. Cost: some 40 µs a kilobyte.
+    /// Checks a module's structure and compiles it. Cost: about 40 µs per kilobyte.
     pub(super) fn new(bytes: &[u8]) -> Result<Module, Defect> {
         let Structure { description, start_fuel, prevents_reset, .. } = Structure::check(bytes)?;
         let text =
@@ -148,11 +157,11 @@ impl Module {
         let description = Description::parse(text)?;
         let linker = linker();
         let resettable = if prevents_reset { None } else { resettable(bytes) };
-        let compile = |bytes| guarded(|| wasmi::Module::new(linker.engine(), bytes));
+        let compile = |bytes| catch_engine_panic(|| wasmi::Module::new(linker.engine(), bytes));
         let module = compile(resettable.as_deref().unwrap_or(bytes))?.map_err(|error| {
             let is_exhausted =
                 matches!(error.kind(), ErrorKind::Translation(why) if why.to_string().contains(NO_MEMORY));
-            stop_if(is_exhausted);
+            panic_if_out_of_memory(is_exhausted);
             Defect::found("not a valid module", error)
         })?;
         drop(compile(INVALID));
@@ -166,11 +175,11 @@ impl Module {
         })
     }
 
-    /// Starts an instance and drops it. If that works once, it works for every call.
+    /// Checks that the module can be instantiated. If that works once, it works for every call.
     pub(super) fn try_start(&self) -> Result<(), Defect> {
         let mut is_exhausted = false;
-        let started = guarded(|| self.start(&mut is_exhausted));
-        stop_if(is_exhausted);
+        let started = catch_engine_panic(|| self.start(&mut is_exhausted));
+        panic_if_out_of_memory(is_exhausted);
         let text = "the module does not start. It must export `memory` and `call`, and import \
                     only host functions";
         started?.map(|_| ()).map_err(|error| Defect::found(text, error))
@@ -186,9 +195,10 @@ impl Module {
     }
 }
 
-/// Lets the engine work on a module that nobody has vouched for. All replicas get the same modules,
-/// so a panic would stop them all.
-fn guarded<T>(act: impl FnOnce() -> T) -> Result<T, Defect> {
+/// Runs `act`, in which the engine processes an untrusted module, and turns a panic into a defect.
+/// All replicas get the same modules, so a panic would otherwise stop them all. A panic for lack of
+/// memory is passed on.
+fn catch_engine_panic<T>(act: impl FnOnce() -> T) -> Result<T, Defect> {
     catch_unwind(AssertUnwindSafe(act)).map_err(|panic| {
         if panic.downcast_ref::<String>().is_some_and(|text| text.ends_with(NO_MEMORY)) {
             resume_unwind(panic);
@@ -197,9 +207,9 @@ fn guarded<T>(act: impl FnOnce() -> T) -> Result<T, Defect> {
     })
 }
 
-/// Stops the replica if an allocation has failed. The others may have had the memory, so it must
-/// not record a failure.
-fn stop_if(is_exhausted: bool) {
+/// Stops the replica if an allocation has failed. Other replicas may have had enough memory, so
+/// recording a failed call would make this one diverge.
+fn panic_if_out_of_memory(is_exhausted: bool) {
     assert!(!is_exhausted, "this machine has no memory left for a program");
 }
 
@@ -212,14 +222,14 @@ fn checked(bytes: &[u8]) -> Result<Module, Defect> {
 /// Calls a method of a module on an empty state, for tests of the engine.
 ///
 /// # Errors
-/// Why the module is refused, or why the call has failed.
+/// Fails if the module is refused or the call fails.
 pub fn call_once(module: &[u8], method: u32, arguments: &[u8]) -> Outcome {
     Call::new(Context::default(), &States::new(), MAX_FUEL)
         .run(&checked(module)?, method, arguments)
         .outcome
 }
 
-/// What a module offers.
+/// Validates a module as a network would, and returns its description.
 ///
 /// # Errors
 /// The refusal that a network would give, followed by the engine's explanation if there is one.
@@ -233,15 +243,15 @@ impl Program for Module {
         let mut is_exhausted = false;
         let sandbox =
             Sandbox::spare(self.linker.engine()).map_or_else(|| self.start(&mut is_exhausted), Ok);
-        stop_if(is_exhausted);
-        let mut sandbox = sandbox.map_err(why).inspect_err(|_| call.set_fuel(0))?;
+        panic_if_out_of_memory(is_exhausted);
+        let mut sandbox = sandbox.map_err(engine_failure).inspect_err(|_| call.set_fuel(0))?;
         let result = sandbox.enter(
             Run { call: take(call), arguments: arguments.to_vec(), ..Run::default() },
             method,
         );
         let left = sandbox.store.get_fuel().unwrap_or_default();
         let Run { call: back, answer, limiter, .. } = take(sandbox.store.data_mut());
-        stop_if(limiter.is_exhausted);
+        panic_if_out_of_memory(limiter.is_exhausted);
         *call = back;
         call.bill.note_memory(sandbox.memory_bytes());
         if result.is_ok() {
@@ -254,10 +264,10 @@ impl Program for Module {
                 .pay(0, answer.len().saturating_mul(REFUSAL_WEIGHT))
                 .and_then(|()| Err(refusal(method, &answer))),
             Err(error) => {
-                let failure = why(error);
+                let failure = engine_failure(error);
                 if failure.cause == Cause::OutOfFuel {
-                    // The engine pays for several instructions at once, and may stop before it has
-                    // nothing left.
+                    // The engine charges for several instructions at once, so it may stop with some
+                    // fuel left. Count that fuel as used too.
                     call.set_fuel(0);
                 }
                 Err(failure)
@@ -286,7 +296,8 @@ impl Program for Module {
     }
 }
 
-/// A program's refusal. Two words are those of the SDK.
+/// Decodes a program's refusal. The SDK's kinds `unknown_method` and `invalid_arguments` map to the
+/// ledger's own causes.
 fn refusal(method: u32, answer: &[u8]) -> Failure {
     let (kind, text): (String, String) = ciborium::from_reader(answer).unwrap_or_default();
     match kind.as_str() {
@@ -296,10 +307,10 @@ fn refusal(method: u32, answer: &[u8]) -> Failure {
     }
 }
 
-/// Why the engine has ended a call.
-fn why(error: Error) -> Failure {
+/// Converts the error with which the engine ended a call into a failure with our own text.
+fn engine_failure(error: Error) -> Failure {
     let code = error.as_trap_code();
-    stop_if(code == Some(TrapCode::OutOfSystemMemory));
+    panic_if_out_of_memory(code == Some(TrapCode::OutOfSystemMemory));
     if let Some(Stopped(failure)) = error.downcast() {
         return failure;
     }

@@ -1,5 +1,8 @@
-//! Runs an entry of the log on the live state: its items in order, as far as the budget allows.
-//! Also replays past operations.
+//! Runs a log entry on the live state, and replays past operations.
+//!
+//! An entry's *items* are clients' operations and the ledger's own tasks. They run in order, as far
+//! as the shard's budget allows. The budget consists of token *buckets* for fuel and bytes. On a
+//! network with prices, each item is also charged in gas to its *payer*.
 
 use super::call::{Call, Called, Context, Shard};
 use super::lanes;
@@ -23,21 +26,28 @@ pub type Touched = (Vec<u8>, Option<Vec<u8>>, Option<Vec<u8>>);
 /// An operation that was run again.
 #[derive(Debug)]
 pub struct Replay {
-    /// What came of it.
+    /// The operation's outcome.
     pub outcome: Outcome,
-    /// Fuel that it has used.
+    /// The fuel that the operation used.
     pub fuel: u64,
-    /// What it has read and changed of its object's state, at most 1,000 entries.
+    /// The entries of the object's state that the operation read or changed, up to 1,000.
     pub touched: Vec<Touched>,
 }
 
-/// Most entries that a replay shows.
+/// The largest number of state entries that a replay reports.
 const TOUCHED_MAX: usize = 1_000;
 
 impl LiveObjects {
-    /// Runs the next entry. Items of objects that are unknown or being upgraded, those before or
-    /// after their turn or time, and those for which the payer, the buckets or the entry have
-    /// nothing left change nothing, but their bytes count.
+    /// Runs the next log entry.
+    ///
+    /// An item is skipped in any of these cases:
+    ///
+    /// - Its object is unknown or being upgraded.
+    /// - It is out of turn, too early or too late.
+    /// - Its payer has no gas, one of the shard's buckets is empty, or the entry has used up its
+    ///   fuel.
+    ///
+    /// A skipped item changes nothing, but its bytes still count against the budget.
     pub(crate) fn run(&mut self, entry: &Entry) -> Done {
         let (mut done, _) = self.run_items(entry, usize::MAX);
         let mut budget = done.budget;
@@ -45,7 +55,7 @@ impl LiveObjects {
         self.collect(&mut done);
         self.queues(&mut done).end(&budget);
         self.ran = entry.signed.header.position;
-        // The calls of an entry often change the same rows.
+        // The calls of a log entry often change the same rows, so remove the duplicate keys.
         done.changed.sort_unstable();
         done.changed.dedup();
         let nested = done.ran.iter().flat_map(|ran| &ran.notes.calls).map(|call| call.object);
@@ -57,8 +67,8 @@ impl LiveObjects {
         done
     }
 
-    /// Runs the first items of an entry. Also returns what calls see at each index: when they are,
-    /// and their seed.
+    /// Runs the first `count` items of an entry. Also returns a function that gives the context
+    /// (ordinal, time and seed) of the item at any index.
     fn run_items(
         &mut self,
         entry: &Entry,
@@ -85,9 +95,9 @@ impl LiveObjects {
         (done, context)
     }
 
-    /// Runs an item unless a bucket is empty or the entry has used its fuel, and takes what it has
-    /// used from the buckets and its payer. Returns its call, if it has made one. `context` lacks
-    /// the object and people.
+    /// Runs an item, unless a bucket is empty or the entry has used up its fuel, and charges its
+    /// cost to the buckets and its payer. Returns the item's call, if it made one. The object,
+    /// owner and caller in `context` are not set yet.
     fn run_item(
         &mut self,
         item: &Item,
@@ -99,7 +109,7 @@ impl LiveObjects {
             (done.fuel, done.gas, done.changed.len(), self.states.len());
         let share = Share::of(item, self.limits.prices.is_some(), |lane| self.share(lane));
         let may_run = done.budget.level_ns() > 0 && done.fuel < ENTRY_FUEL;
-        let mut called = if may_run { self.enter_item(item, context, done) } else { None };
+        let mut called = if may_run { self.execute_item(item, context, done) } else { None };
         let changed = done.changed.get(changes..).unwrap_or_default();
         let (has_run, mut cost) = (!changed.is_empty(), Cost::of_listing(item));
         cost.fuel = done.fuel.saturating_sub(fuel);
@@ -119,9 +129,10 @@ impl LiveObjects {
             if let Some((_, called)) = &mut called {
                 called.notes.gas = gas;
             }
-            // The next call of the queue may have to wait for the rate now.
+            // The item came from an object's queue of waiting calls. The charge may have used up a
+            // gas rate, so recompute when the next call of that queue may run.
             if let Share::Queue(object) = share {
-                self.queues(done).keep_turn(&object);
+                self.queues(done).refresh_turn(&object);
             }
         }
         done.budget.spend(cost, budgets);
@@ -129,8 +140,8 @@ impl LiveObjects {
         called
     }
 
-    /// Does what an item says, and enters its changes.
-    fn enter_item(
+    /// Executes an item according to its kind, and commits its changes.
+    fn execute_item(
         &mut self,
         item: &Item,
         context: Context,
@@ -138,7 +149,7 @@ impl LiveObjects {
     ) -> Option<(OperationId, Called)> {
         let id = item.id(context.ordinal);
         let mut called = match *item {
-            Item::Operation(ref signed) => self.operate(&signed.operation, context, done)?,
+            Item::Operation(ref signed) => self.run_operation(&signed.operation, context, done)?,
             Item::Due { object, call: UPGRADE_STEP } => {
                 self.upgrade(Context { object, ..context }, done);
                 return None;
@@ -152,24 +163,31 @@ impl LiveObjects {
         Some((id?, called))
     }
 
-    /// Enters the changes of a call, and does what it has asked for.
+    /// Applies the changes of a call to the live state, and carries out its requests, such as
+    /// scheduling.
     pub(super) fn commit(&mut self, called: &mut Called, done: &mut Done) {
         done.fuel = done.fuel.saturating_add(called.budget_fuel());
         done.changed.extend(self.apply(take(&mut called.changes)));
         for (object, request) in &called.requests {
-            self.queues(done).grant(object, request);
+            self.queues(done).apply_request(object, request);
             if let Request::Wake(refill) = request {
                 self.wake(object, *refill, done);
             }
         }
     }
 
-    /// Calls an operation's method; `None` if it may not run now.
+    /// Calls an operation's method. Returns `None` if the operation may not run now.
     ///
-    /// It runs as long as its payer has any allowance, though sequencers list it only if that
-    /// covers every call. So the operations that were listed together are still paid for when the
-    /// first of them have used some.
-    fn operate(&self, operation: &Operation, context: Context, done: &mut Done) -> Option<Called> {
+    /// A payer's *allowance* is the gas that it may spend now. The sequencer puts an operation into
+    /// an entry only if the allowance covers the most expensive call. Here, any allowance above
+    /// zero is enough. Otherwise, a payer's first operations in an entry could lower the allowance
+    /// so far that its later ones are skipped.
+    fn run_operation(
+        &self,
+        operation: &Operation,
+        context: Context,
+        done: &mut Done,
+    ) -> Option<Called> {
         let (object, caller) = (operation.object, operation.caller.address());
         let lane = lanes::advance(&self.states, operation, context.time_us)
             .filter(|_| self.is_open(&object))?;
@@ -183,7 +201,7 @@ impl LiveObjects {
             Context { object, caller, behalf: caller, expires_us: operation.expires_us, ..context };
         let call = Call::new(context, &self.states, operation.fuel);
         let mut called =
-            self.paid_for(self.run_method(call, operation.method, &operation.arguments), done);
+            self.require_gas(self.run_method(call, operation.method, &operation.arguments), done);
         called.changes.extend(lane);
         Some(called)
     }
@@ -197,9 +215,11 @@ impl LiveObjects {
         }
     }
 
-    /// Runs the operation at `ordinal` again, and shows what it has touched of `object`. `entries`:
-    /// those from the next one of this state on. `None` if the operation is not in them, or has not
-    /// run there.
+    /// Runs the operation at `ordinal` again, and reports which keys of the state of `object` it
+    /// read or changed.
+    ///
+    /// `entries` must start with the first log entry that this state has not run. Returns `None` if
+    /// the operation is not among them, or was skipped.
     #[must_use]
     pub fn replay(
         mut self,

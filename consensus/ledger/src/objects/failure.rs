@@ -2,28 +2,29 @@
 
 use smt_types::operation::{Cause, Failure};
 
-/// A failure of the host's own.
+/// Creates a failure that the ledger raises itself, as opposed to a program's refusal.
 pub(crate) fn failure(cause: Cause, text: impl Into<String>) -> Failure {
     Failure { cause, kind: String::new(), text: text.into() }
 }
 
-/// Refuses a call: `kind` is a word for programs, `text` for people.
+/// Creates a refusal. `kind` is a machine-readable word, and `text` is the explanation for people.
 pub fn refuse(kind: &str, text: impl Into<String>) -> Failure {
     Failure { cause: Cause::Refused, kind: kind.to_owned(), text: text.into() }
 }
 
-/// There is no such method.
+/// Creates the failure for a call of a method that does not exist.
 #[must_use]
 pub fn unknown_method(method: u32) -> Failure {
     failure(Cause::UnknownMethod, format!("the program has no method {method}"))
 }
 
-/// The arguments do not fit the method.
+/// Creates the failure for arguments that do not fit the method.
 pub fn invalid_arguments(text: impl Into<String>) -> Failure {
     failure(Cause::InvalidArguments, text)
 }
 
-/// It gets its text from the bill when the call ends.
+/// Creates the failure for a call that has run out of fuel. Its text is filled in from the call's
+/// bill when the call ends.
 pub(crate) fn out_of_fuel() -> Failure {
     failure(Cause::OutOfFuel, "")
 }

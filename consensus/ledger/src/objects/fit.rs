@@ -1,9 +1,9 @@
-//! Whether a new version of a program fits the old one: it must read the stored data, and old
-//! clients' calls must keep their meaning.
+//! Checks whether a new version of a program *fits* the old one: it must be able to read the stored
+//! data, and old clients' calls must keep their meaning.
 //!
-//! Data has no names in its byte form, only places. So a name that moves to another place is
-//! refused, although all types may still fit. A name that merely changes is harmless for arguments
-//! and methods, and gets a remark.
+//! Encoded data identifies fields by position, not by name. So a name that moves to another
+//! position is refused, even if all types still match. Renaming an argument or a method is
+//! harmless, and only produces a remark.
 
 use super::data_type::{Case, Named, Plain, Type};
 use super::description::{Description, Event, Field, FieldKind, Method, MethodKind, UPGRADE};
@@ -12,7 +12,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Which version reads the bytes that the other one writes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Reader {
-    /// The new program reads stored data and arguments. It would lose fields that it does not know.
+    /// The new program reads stored data and arguments. It must know every field of the old
+    /// version, because the data in an unknown field would be lost.
     NewProgram,
     /// An old client reads answers and events. Clients ignore unknown fields at the end of a
     /// struct, and have a case for unknown variants.
@@ -22,7 +23,8 @@ enum Reader {
 }
 
 impl Reader {
-    /// Of an old and a new thing: the reader's and the writer's.
+    /// Orders the old and the new version of a value so that the reader's version comes first and
+    /// the writer's second.
     fn order<T>(self, old: T, new: T) -> (T, T) {
         if self == Reader::OldClient { (old, new) } else { (new, old) }
     }
@@ -30,23 +32,24 @@ impl Reader {
 
 /// Why a new version does not fit.
 enum Misfit {
-    /// The way out depends on where the change is.
+    /// An incompatible change. The remedy depends on where it occurs, so the location is added to
+    /// the text.
     Change(String),
-    /// A type has new members before old ones. Moving them mends all its uses, so the text names
-    /// none.
+    /// A struct or enum has new fields or variants before its old ones. Moving them to the end
+    /// fixes every use of the type, so the text names no location.
     Insertion(String),
 }
 
 impl Misfit {
-    /// Adds where a change is.
+    /// Adds the location to the text of a `Change`, and leaves an `Insertion` as it is.
     fn within(self, place: impl FnOnce(String) -> String) -> Misfit {
         if let Misfit::Change(text) = self { Misfit::Change(place(text)) } else { self }
     }
 }
 
 impl Description {
-    /// What prevents this version from following `old`, each with a way that works; nothing if it
-    /// fits.
+    /// Returns the reasons why this version cannot replace `old`, each with a remedy. The list is
+    /// empty if the versions are compatible.
     #[must_use]
     pub fn against(&self, old: &Description) -> Vec<String> {
         let fields = old.state.iter().filter_map(|was| {
@@ -99,7 +102,8 @@ impl Description {
         texts.filter(|text| seen.insert(text.clone())).collect()
     }
 
-    /// Changes that fit, but that concern old clients: what this version removes or renames.
+    /// Describes the compatible changes that still affect old clients, namely what this version
+    /// removes or renames.
     #[must_use]
     pub fn remarks(&self, old: &Description) -> Vec<String> {
         let mut remarks = Vec::new();
@@ -139,7 +143,7 @@ impl Description {
     }
 }
 
-/// Why the new field cannot read what the old one has stored.
+/// Returns why the new field cannot read what the old one has stored, or `None` if it can.
 fn field_misfit(old: &Field, new: &Field) -> Option<Misfit> {
     let is_single = |field: &Field| matches!(field.kind, FieldKind::Plain | FieldKind::Value);
     let is_kept_alike = old.kind == new.kind || (is_single(old) && is_single(new));
@@ -152,7 +156,7 @@ fn field_misfit(old: &Field, new: &Field) -> Option<Misfit> {
     }
 }
 
-/// Why clients of the old method cannot call the new one.
+/// Returns why clients of the old method cannot call the new one, or `None` if they can.
 fn method_misfit(old: &Method, new: &Method) -> Option<Misfit> {
     if old.kind != new.kind {
         let word = |method: &Method| match method.kind {
@@ -186,7 +190,8 @@ fn method_misfit(old: &Method, new: &Method) -> Option<Misfit> {
     })
 }
 
-/// The first change of a type after which the reader does not understand all that is written.
+/// Returns the first change from `old` to `new` that keeps `reader` from decoding everything that
+/// the other version writes.
 fn misfit(old: &Type, new: &Type, reader: Reader) -> Option<Misfit> {
     let is_old_client = reader == Reader::OldClient;
     match (old, new) {
@@ -246,7 +251,8 @@ fn choice_misfit(choice: &str, old: &[Case], new: &[Case], reader: Reader) -> Op
     })
 }
 
-/// `whole` names the struct or the variant.
+/// Returns the first incompatible change among the fields of a struct or variant. `whole` names
+/// that struct or variant in the text.
 fn fields_misfit(
     whole: std::fmt::Arguments<'_>,
     old: &[Named],
@@ -288,7 +294,8 @@ fn names(list: &[Named]) -> Vec<&str> {
     list.iter().map(|named| named.name.as_str()).collect()
 }
 
-/// The new names, if all old ones are still there and in their order.
+/// Returns the names that `new` adds to `old`, joined into one text. Returns `None` if an old name
+/// is missing or the old names have changed their order.
 fn inserted(old: &[&str], new: &[&str]) -> Option<String> {
     let mut kept = old.iter().copied().peekable();
     let added: Vec<&str> =
@@ -296,16 +303,17 @@ fn inserted(old: &[&str], new: &[&str]) -> Option<String> {
     kept.next().is_none().then(|| added.join("`, `"))
 }
 
-/// The first name that is at another place in `new`, with both places, counted from 1.
+/// Returns the first name that has a different position in `new`, with its old and new positions,
+/// counted from 1.
 fn moved<'a>(old: &[&'a str], new: &[&str]) -> Option<(&'a str, usize, usize)> {
     let places: BTreeMap<&str, usize> = new.iter().copied().zip(1..).collect();
-    // Several arguments can be `_`.
+    // Skip `_`, because several arguments can have that name.
     let mut changed =
         old.iter().zip(new).zip(1..).filter(|((was, now), _)| was != now && **was != "_");
     changed.find_map(|((was, _), from)| Some((*was, from, *places.get(was)?)))
 }
 
-/// The first difference between two lists of names.
+/// Describes the first difference between two lists of names.
 fn difference(old: &[&str], new: &[&str]) -> Option<String> {
     let place = (0..old.len().max(new.len())).find(|place| old.get(*place) != new.get(*place))?;
     let removed = old.get(place).filter(|was| !new.contains(was));
@@ -319,7 +327,8 @@ fn difference(old: &[&str], new: &[&str]) -> Option<String> {
     })
 }
 
-/// Whether the reader's type has all values of the writer's, with the same bytes.
+/// Returns whether the reader's type contains all values of the writer's type, with the same
+/// encoding. `types` is (reader, writer).
 fn is_wider(types: (&Type, &Type)) -> bool {
     match types {
         (Type::Plain(Plain::F64), Type::Plain(Plain::F32))
@@ -333,8 +342,9 @@ fn is_wider(types: (&Type, &Type)) -> bool {
     }
 }
 
-/// Whether the reader's list, set or array demands no more of its items than the writer's: neither
-/// a length nor that they differ.
+/// Returns whether the reader's collection accepts whatever the writer's can hold. A list accepts
+/// any collection, a set only a set, and an array only an array of the same length. `types` is
+/// (reader, writer).
 fn takes_items(types: (&Type, &Type)) -> bool {
     match types {
         (Type::List { .. }, _) | (Type::Set { .. }, Type::Set { .. }) => true,

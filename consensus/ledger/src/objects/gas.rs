@@ -1,12 +1,23 @@
-//! Gas balances, and how much of one a call may spend (`docs/internals/protocol.md`, 9.9). Only
-//! networks with prices use them.
+//! Gas balances, and how much of a balance a call may spend (`docs/internals/protocol.md`, 9.9).
+//! Only networks with prices use gas.
 //!
-//! A rate is a leaky bucket: what a caller has cost is a [`Debt`], which shrinks at the rate.
+//! An object can *sponsor* its callers by paying for their calls. A *rate* limits how much gas per
+//! second they may use:
+//!
+//! - The object's owner has no limit.
+//! - Each *member*, a caller that the program has named, has a rate of its own.
+//! - All other callers are *guests* and share one rate.
+//!
+//! A rate is a leaky bucket: the gas that a caller has used is a [`Debt`], which shrinks at that
+//! rate.
+//!
+//! The data is stored in these rows of the objects' state. Each key is the concatenation of the
+//! listed parts, and a *holder* is a key or an object that has gas.
 //!
 //! | key | value |
 //! | --- | --- |
-//! | the address of zeros, `g`, holder | [`Gas`] |
-//! | the address of zeros, `g` | the fraction of a base unit that has been spent and not paid to the fee account, in `FEE_GAS`ths |
+//! | the all-zero address, `g`, holder | [`Gas`] |
+//! | the all-zero address, `g` | the price of spent gas that is too small to pay to the fee account yet, in units of 1/`FEE_GAS` of a base unit |
 //! | object, `0`, member | the member's [`Debt`] |
 
 use super::instance::Instance;
@@ -21,19 +32,22 @@ use smt_types::{Address, Canonical};
 /// The gas of a key or an object.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Gas {
-    /// What is left.
+    /// The gas that is left.
     pub balance: u64,
-    /// Guests cannot take the balance below this.
+    /// The reserve for the owner and the members. Guests cannot take the balance below it.
     pub kept: u64,
-    /// What an object spends on its callers.
+    /// The rates at which an object pays for its members and guests.
     pub rates: Rates,
     pub(super) guests: Debt,
 }
 
 impl Gas {
-    /// The same after a refill, of which half is kept from guests. A small refill does not lower
-    /// what is kept, or a stranger could unlock the whole balance with one. `None` if the balance
-    /// would overflow.
+    /// Returns the row after `gas` is added to the balance, or `None` if the balance would
+    /// overflow.
+    ///
+    /// The reserve that guests cannot spend is raised to half of the added gas. If the remaining
+    /// reserve is already higher, it stays. Otherwise, a stranger could open the whole balance to
+    /// guests by making a tiny refill.
     pub(super) fn refilled(self, gas: u64) -> Option<Gas> {
         Some(Gas {
             balance: self.balance.checked_add(gas)?,
@@ -43,23 +57,24 @@ impl Gas {
     }
 }
 
-/// What a member or the guests have cost lately.
+/// The gas that one member, or all guests together, have used recently.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(super) struct Debt {
     gas: u64,
-    /// The log's time at which it was so high, microseconds.
+    /// The log's time at which the debt was `gas`, in microseconds.
     time_us: u64,
 }
 
 impl Debt {
-    /// What is left of it at a later time.
+    /// Returns the debt that remains at `time_us`, if it shrinks by `rate` per second.
     fn at(self, rate: u64, time_us: u64) -> u64 {
         let repaid = u128::from(time_us.saturating_sub(self.time_us)).saturating_mul(rate.into())
             / 1_000_000;
         self.gas.saturating_sub(u64::try_from(repaid).unwrap_or(u64::MAX))
     }
 
-    /// When it has shrunk to `gas`; 0 if it is no higher than that.
+    /// Returns the time at which the debt will have shrunk to `gas`, or 0 if it is already that
+    /// low.
     fn shrunk_us(self, rate: u64, gas: u64) -> u64 {
         let Some(excess @ 1..) = self.gas.checked_sub(gas) else { return 0 };
         let wait_us = u128::from(excess).saturating_mul(1_000_000).div_ceil(rate.max(1).into());
@@ -83,11 +98,12 @@ pub(super) fn get(states: &States, holder: &Address) -> Gas {
     size::value(states.get(&gas_key(holder)))
 }
 
-/// The object whose gas pays for `object`, with its record.
+/// Returns the object whose gas pays for calls of `object`, with its registry record.
 ///
-/// An object that another has created uses the gas of its first ancestor, while both have the same
-/// owner and both or neither are sealed. Otherwise the owner of one could drain or starve the
-/// other.
+/// An object that another object has created uses the gas of its *first ancestor*, the object at
+/// the start of its chain of creators. This holds only while both have the same owner, and both or
+/// neither are sealed (closed to upgrades). Without this condition, the owner of one object could
+/// drain or starve the other.
 pub(super) fn sponsor(
     registry: &Address,
     states: &States,
@@ -96,7 +112,8 @@ pub(super) fn sponsor(
     sponsor_among(|object| records::instance(registry, states, object), object)
 }
 
-/// The same with another source of records, such as a call that has created objects.
+/// Finds the sponsor of `object` like `sponsor`, but looks up records through `instance`. This lets
+/// a call see the objects that it has just created.
 pub(super) fn sponsor_among(
     instance: impl Fn(&Address) -> Option<Instance>,
     object: &Address,
@@ -116,14 +133,15 @@ pub(super) fn sponsor_among(
 pub(super) struct Purse {
     pub(super) holder: Address,
     pub(super) role: Role,
-    /// The key of a member's row.
+    /// The key of the row with the caller's debt, if the caller is a member.
     member: Option<Bytes>,
-    /// How much more debt than a burst the rate allows.
+    /// The gas that a caller may owe in addition to the normal burst, which is `BURST_SECONDS`
+    /// times the rate.
     overdraft: u64,
 }
 
 impl Purse {
-    /// A balance that its holder spends itself.
+    /// Returns the purse of a holder that spends its own balance, to which no rate applies.
     pub(super) fn own(holder: Address) -> Purse {
         Purse { holder, role: Role::Owner, member: None, overdraft: CALL_GAS }
     }
@@ -152,13 +170,14 @@ impl Purse {
         }
     }
 
-    /// The same for a scheduled call or a reply. These may overdraw the rate further than new calls
-    /// can, so no flood of those starves them.
+    /// Adapts the purse for a scheduled call or a reply. These may overdraw the rate further than
+    /// new calls can, so a flood of new calls cannot starve them.
     pub(super) fn for_follow_up(self) -> Purse {
         Purse { overdraft: 2 * CALL_GAS, ..self }
     }
 
-    /// The part of the balance that the purse reaches, and its rate with the debt, if one applies.
+    /// Returns the part of the balance that this purse may spend, and the rate and debt if a rate
+    /// applies.
     fn read(&self, states: &States) -> (u64, Option<(u64, Debt)>) {
         let Gas { balance, kept, rates, guests } = get(states, &self.holder);
         match (self.role, &self.member) {
@@ -179,7 +198,8 @@ impl Purse {
         }
     }
 
-    /// The most that a call may cost at a time, and what is short if it costs more.
+    /// Returns the most gas that a call may cost at `time_us`, and the shortage to report if it
+    /// costs more.
     pub(super) fn allowance(&self, states: &States, time_us: u64) -> (u64, Shortage) {
         let (balance, rate) = self.read(states);
         let empty = match self.role {
@@ -201,8 +221,9 @@ impl Purse {
         }
     }
 
-    /// From when on the allowance covers any call, microseconds. `None` if only more gas or another
-    /// rate can make it do so.
+    /// Returns the time from which the allowance covers even the most expensive call, in
+    /// microseconds. Returns `None` if waiting is not enough, because more gas or another rate is
+    /// needed.
     pub(super) fn ready_us(&self, states: &States) -> Option<u64> {
         let (balance, rate) = self.read(states);
         let Some((rate, debt)) = rate else { return (balance >= CALL_GAS).then_some(0) };
@@ -210,9 +231,12 @@ impl Purse {
         Some(debt.shrunk_us(rate, highest))
     }
 
-    /// The changes that take `gas` from the purse, and what they take. That is less if the purse
-    /// does not reach so far. A rate is no such bound: it goes into debt, or a tiny one would make
-    /// work cheap.
+    /// Returns the changes that take `gas` from the purse, and the amount actually taken. That
+    /// amount is smaller if the spendable balance is too low.
+    ///
+    /// The gas is taken even if it exceeds what the rate allows, and the excess becomes debt. The
+    /// work has already been done, so capping the charge would let an object pay less by setting a
+    /// tiny rate.
     pub(super) fn spend(&self, states: &States, gas: u64, time_us: u64) -> (Changes, u64) {
         let (mut row, mut changes) = (get(states, &self.holder), Changes::new());
         let gas = gas.min(self.read(states).0);
@@ -222,7 +246,8 @@ impl Purse {
         if self.role == Role::Guest {
             row.guests = added(row.guests, row.rates.guests);
         }
-        // The call may have dismissed its own caller.
+        // The call may have removed its own caller from the members, in which case there is no debt
+        // row to update.
         if let Some((key, debt)) =
             self.member.as_ref().and_then(|key| Some((key, decode(states.get(key)?)?)))
         {
@@ -233,8 +258,8 @@ impl Purse {
     }
 }
 
-/// The rows that move the gas of a removed object to its creator or owner. Without an heir, its
-/// price stays with the registry.
+/// Returns the changes that move the gas of a removed object to `heir`, its creator or owner.
+/// Without an heir, the gas is deleted, and the registry keeps the money that was paid for it.
 pub(super) fn hand_back(states: &States, object: &Address, heir: Option<&Address>) -> Changes {
     if !states.contains_key(&gas_key(object)) {
         return Changes::new();

@@ -19,10 +19,10 @@ use std::mem::take;
 use wasmi::errors::HostError;
 use wasmi::{Caller, Engine, Error, Linker, Memory, TrapCode};
 
-/// Fuel of calling the host, beside what it does.
+/// The base fuel of a host call, on top of the fuel for the work that it does.
 pub(super) const HOST_FUEL: u64 = 100;
 
-/// A call that is being run.
+/// The host's data for a running call, which the engine keeps in its store.
 #[derive(Default)]
 pub(super) struct Run {
     pub(super) call: Call,
@@ -32,7 +32,7 @@ pub(super) struct Run {
     pub(super) limiter: Limiter,
 }
 
-/// What ended a call from outside the module.
+/// A failure with which a host function has ended the call.
 #[derive(Debug)]
 pub(super) struct Stopped(pub(super) Failure);
 
@@ -59,16 +59,16 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         .func_wrap("smt", "seed", bytes32(|call| Ok(call.seed().0)))?
         .func_wrap("smt", "program", bytes32(|call| Ok(call.context.program.0)))?
         .func_wrap("smt", "registry", bytes32(|call| Ok(call.context.registry.0)))?
-        .func_wrap("smt", "time", number(|call| call.moment().time_us / 1_000))?
-        .func_wrap("smt", "deadline", number(|call| call.moment().deadline_us() / 1_000))?
-        .func_wrap("smt", "ordinal", number(|call| call.moment().ordinal))?
+        .func_wrap("smt", "time", number(|call| call.volatile_context().time_us / 1_000))?
+        .func_wrap("smt", "deadline", number(|call| call.volatile_context().deadline_us() / 1_000))?
+        .func_wrap("smt", "ordinal", number(|call| call.volatile_context().ordinal))?
         .func_wrap("smt", "fuel", number(|call| call.fuel()))?
         .func_wrap("smt", "fee", number(|call| call.context.fee.0))?
         .func_wrap(
             "smt",
             "arguments",
             |mut caller: Caller<'_, Run>, to: u32| -> Result<(), Error> {
-                with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, 0))?;
+                with_call(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, 0))?;
                 let bytes = take(&mut caller.data_mut().arguments);
                 put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
             },
@@ -77,7 +77,9 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             "smt",
             "answer",
             |mut caller: Caller<'_, Run>, at: u32, length: u32| -> Result<(), Error> {
-                with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, length as usize))?;
+                with_call(&mut caller, |call| {
+                    call.spend(Expense::Host, HOST_FUEL, length as usize)
+                })?;
                 caller.data_mut().answer = get(&caller, at, length, MAX_ANSWER_BYTES)?;
                 Ok(())
             },
@@ -87,7 +89,7 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             "read",
             |mut caller: Caller<'_, Run>, key: u32, length: u32, to: u32, room: u32| {
                 let key = get(&caller, key, length, MAX_KEY_BYTES)?;
-                let value = with(&mut caller, |call| call.read(&key))?;
+                let value = with_call(&mut caller, |call| call.read(&key))?;
                 put(&mut caller, to, room, value.as_deref())
             },
         )?
@@ -99,12 +101,12 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             |mut caller: Caller<'_, Run>, key: u32, length: u32, at: u32, bytes: u32| {
                 let key = get(&caller, key, length, MAX_KEY_BYTES)?;
                 let value = get(&caller, at, bytes, MAX_VALUE_BYTES)?;
-                with(&mut caller, |call| call.write(&key, Some(&value)))
+                with_call(&mut caller, |call| call.write(&key, Some(&value)))
             },
         )?
         .func_wrap("smt", "remove", |mut caller: Caller<'_, Run>, key: u32, length: u32| {
             let key = get(&caller, key, length, MAX_KEY_BYTES)?;
-            with(&mut caller, |call| call.write(&key, None))
+            with_call(&mut caller, |call| call.write(&key, None))
         })?
         .func_wrap(
             "smt",
@@ -112,11 +114,11 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             |mut caller: Caller<'_, Run>, name: u32, length: u32, at: u32, bytes: u32| {
                 let name = text(&caller, name, length, MAX_KEY_BYTES)?;
                 let event = get(&caller, at, bytes, MAX_VALUE_BYTES)?;
-                with(&mut caller, |call| call.emit(name, event))
+                with_call(&mut caller, |call| call.emit(name, event))
             },
         )?
         .func_wrap("smt", "log", |mut caller: Caller<'_, Run>, at: u32, length: u32| {
-            with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, length as usize))?;
+            with_call(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, length as usize))?;
             let line = text(&caller, at, length, MAX_VALUE_BYTES)?;
             caller.data_mut().call.note(&line);
             Ok::<_, Error>(())
@@ -125,7 +127,9 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             "smt",
             "panicked",
             |mut caller: Caller<'_, Run>, at: u32, length: u32| -> Result<(), Error> {
-                with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, length as usize))?;
+                with_call(&mut caller, |call| {
+                    call.spend(Expense::Host, HOST_FUEL, length as usize)
+                })?;
                 let text = text(&caller, at, length, MAX_VALUE_BYTES)?;
                 Err(stopped(failure(
                     Cause::Panicked,
@@ -134,7 +138,7 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             },
         )?
         .func_wrap("smt", "balance", |mut caller: Caller<'_, Run>| {
-            with(&mut caller, |call| Ok(call.balance()?.0))
+            with_call(&mut caller, |call| Ok(call.balance()?.0))
         })?
         .func_wrap(
             "smt",
@@ -142,7 +146,7 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             |mut caller: Caller<'_, Run>, payee: u32, amount: u64, at: u32, length: u32| {
                 let (payee, memo) =
                     (address(&caller, payee)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
-                with(&mut caller, |call| call.transfer(payee, Amount(amount), memo))
+                with_call(&mut caller, |call| call.transfer(payee, Amount(amount), memo))
             },
         )?
         .func_wrap(
@@ -151,7 +155,7 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             |mut caller: Caller<'_, Run>, object: u32, method: u32, at: u32, length: u32| {
                 let (object, arguments) =
                     (address(&caller, object)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
-                with(&mut caller, |call| call.message(object, method, &arguments))
+                with_call(&mut caller, |call| call.message(object, method, &arguments))
             },
         )?
         .func_wrap(
@@ -159,20 +163,22 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             "then",
             |mut caller: Caller<'_, Run>, method: u32, at: u32, length: u32| {
                 let arguments = get(&caller, at, length, MAX_ARGUMENT_BYTES)?;
-                with(&mut caller, |call| call.then(method, arguments))
+                with_call(&mut caller, |call| call.then(method, arguments))
             },
         )?
         .func_wrap("smt", "declare_gas", |mut caller: Caller<'_, Run>, gas: u64| {
-            with(&mut caller, |call| call.declare_gas(gas))
+            with_call(&mut caller, |call| call.declare_gas(gas))
         })?
-        .func_wrap("smt", "gas", |mut caller: Caller<'_, Run>| with(&mut caller, Call::gas_left))?
+        .func_wrap("smt", "gas", |mut caller: Caller<'_, Run>| {
+            with_call(&mut caller, Call::gas_left)
+        })?
         .func_wrap("smt", "sponsor", |mut caller: Caller<'_, Run>, member: u32, is_member: u32| {
             let member = address(&caller, member)?;
-            with(&mut caller, |call| call.name_member(&member, is_member != 0))
+            with_call(&mut caller, |call| call.name_member(&member, is_member != 0))
         })?
         .func_wrap("smt", "amount", number(|call| call.context.amount.0))?
         .func_wrap("smt", "destroy", |mut caller: Caller<'_, Run>| {
-            with(&mut caller, Call::destroy)
+            with_call(&mut caller, Call::destroy)
         })?
         .func_wrap("smt", "sha256", sha256)?
         .func_wrap("smt", "ed25519_verify", verify_signature(Scheme::Ed25519))?
@@ -182,18 +188,19 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         .func_wrap("smt", "invoke", invoke)?
         .func_wrap("smt", "schedule", schedule)?
         .func_wrap("smt", "cancel", |mut caller: Caller<'_, Run>, number: u64| {
-            with(&mut caller, |call| call.cancel(number))
+            with_call(&mut caller, |call| call.cancel(number))
         })?;
     Ok(linker)
 }
 
-/// A function that writes the entry next to a key into the module's memory.
+/// Builds the host function `next` or `previous`, which writes the entry next to a key into the
+/// module's memory.
 fn search(
     find: impl Fn(&mut Call, &[u8], usize) -> Result<Option<StateEntry>, Failure>,
 ) -> impl Fn(Caller<'_, Run>, u32, u32, u32, u32, u32) -> Result<i32, Error> {
     move |mut caller, key, length, prefix, to, room| {
         let key = get(&caller, key, length, MAX_KEY_BYTES)?;
-        let found = with(&mut caller, |call| find(call, &key, prefix as usize))?;
+        let found = with_call(&mut caller, |call| find(call, &key, prefix as usize))?;
         let entry = found.map(|(key, value)| {
             let length = u32::try_from(key.len()).unwrap_or(u32::MAX);
             [&length.to_le_bytes()[..], &key, &value].concat()
@@ -202,6 +209,9 @@ fn search(
     }
 }
 
+/// The host function that calls another object. The result is the byte 0 followed by the answer, or
+/// the byte 1 followed by the failure. Returns the length of the result, which the module then
+/// fetches with the host function `arguments`.
 fn invoke(
     mut caller: Caller<'_, Run>,
     object: u32,
@@ -211,7 +221,7 @@ fn invoke(
 ) -> Result<u32, Error> {
     let (object, arguments) =
         (address(&caller, object)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
-    let result = match with(&mut caller, |call| call.invoke(object, method, &arguments))? {
+    let result = match with_call(&mut caller, |call| call.invoke(object, method, &arguments))? {
         Ok(answer) => [vec![0], answer].concat(),
         Err(Failure { kind, text, .. }) => {
             [vec![1], answer(&(kind, text)).map_err(stopped)?].concat()
@@ -232,16 +242,16 @@ fn schedule(
 ) -> Result<u64, Error> {
     let arguments = get(&caller, at, length, MAX_ARGUMENT_BYTES)?;
     let [time_us, every_us] = [time, every].map(|ms| ms.saturating_mul(1_000));
-    with(&mut caller, |call| call.schedule(time_us, every_us, method, arguments))
+    with_call(&mut caller, |call| call.schedule(time_us, every_us, method, arguments))
 }
 
 fn sha256(mut caller: Caller<'_, Run>, at: u32, length: u32, to: u32) -> Result<(), Error> {
     let bytes = get(&caller, at, length, MAX_ARGUMENT_BYTES)?;
-    let hash = with(&mut caller, |call| call.sha256(&bytes))?;
+    let hash = with_call(&mut caller, |call| call.sha256(&bytes))?;
     put(&mut caller, to, u32::MAX, Some(&hash)).map(|_| ())
 }
 
-/// A function that returns 1 for a valid signature of this scheme, and otherwise 0.
+/// Builds a host function that returns 1 for a valid signature of this scheme, and otherwise 0.
 fn verify_signature(
     scheme: Scheme,
 ) -> impl Fn(Caller<'_, Run>, u32, u32, u32, u32, u32, u32) -> Result<u32, Error> {
@@ -249,14 +259,14 @@ fn verify_signature(
         let key = get(&caller, key, key_length, MAX_ARGUMENT_BYTES)?;
         let message = get(&caller, message, message_length, MAX_ARGUMENT_BYTES)?;
         let signature = get(&caller, signature, signature_length, MAX_ARGUMENT_BYTES)?;
-        with(&mut caller, |call| call.verify_signature(scheme, &key, &message, &signature))
+        with_call(&mut caller, |call| call.verify_signature(scheme, &key, &message, &signature))
             .map(u32::from)
     }
 }
 
 fn poseidon(mut caller: Caller<'_, Run>, inputs: u32, count: u32, to: u32) -> Result<(), Error> {
     let inputs = get(&caller, inputs, count.saturating_mul(32), MAX_ARGUMENT_BYTES)?;
-    let hash = with(&mut caller, |call| call.poseidon(inputs.as_chunks().0))?;
+    let hash = with_call(&mut caller, |call| call.poseidon(inputs.as_chunks().0))?;
     put(&mut caller, to, u32::MAX, Some(hash.as_bytes())).map(|_| ())
 }
 
@@ -272,41 +282,46 @@ fn groth16_verify(
     let key = get(&caller, key, key_length, MAX_ARGUMENT_BYTES)?;
     let proof = get(&caller, proof, proof_length, MAX_ARGUMENT_BYTES)?;
     let inputs = get(&caller, inputs, count.saturating_mul(32), MAX_ARGUMENT_BYTES)?;
-    with(&mut caller, |call| call.groth16_verify(&key, &proof, inputs.as_chunks().0)).map(u32::from)
+    with_call(&mut caller, |call| call.groth16_verify(&key, &proof, inputs.as_chunks().0))
+        .map(u32::from)
 }
 
-/// Writes 144 bytes at once. A getter that fetches them depends on its caller and on the time.
+/// Writes the caller, owner, object, seed, time and ordinal into the module's memory, 144 bytes in
+/// all. The answer of a getter that calls this counts as depending on its caller and on the time.
 fn context(mut caller: Caller<'_, Run>, to: u32) -> Result<(), Error> {
-    let bytes = with(&mut caller, |call| {
+    let bytes = with_call(&mut caller, |call| {
         call.spend(Expense::Host, HOST_FUEL, 0)?;
-        let (who, seed, context) = (call.caller()?, call.seed(), call.moment());
+        let (who, seed, context) = (call.caller()?, call.seed(), call.volatile_context());
         let numbers = [context.time_us / 1_000, context.ordinal].map(u64::to_le_bytes).concat();
         Ok([[who.0, context.owner.0, context.object.0, seed.0].concat(), numbers].concat())
     })?;
     put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
 }
 
-/// A function that writes an address or a hash into the module's memory.
+/// Builds a host function that writes an address or a hash into the module's memory.
 fn bytes32(
     read: fn(&mut Call) -> Result<[u8; 32], Failure>,
 ) -> impl Fn(Caller<'_, Run>, u32) -> Result<(), Error> {
     move |mut caller, to| {
-        let bytes = with(&mut caller, |call| {
+        let bytes = with_call(&mut caller, |call| {
             call.spend(Expense::Host, HOST_FUEL, 0).and_then(|()| read(call))
         })?;
         put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
     }
 }
 
-/// A function that returns a number.
+/// Builds a host function that returns a number.
 fn number(read: fn(&mut Call) -> u64) -> impl Fn(Caller<'_, Run>) -> Result<u64, Error> {
     move |mut caller| {
-        with(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, 0).map(|()| read(call)))
+        with_call(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, 0).map(|()| read(call)))
     }
 }
 
-/// Runs a part of a call that pays for itself.
-fn with<T>(
+/// Runs `act` on the current `Call`.
+///
+/// The engine and the `Call` each have a fuel counter. This copies the engine's remaining fuel to
+/// the call before `act` runs, and copies what is left back afterwards.
+fn with_call<T>(
     caller: &mut Caller<'_, Run>,
     act: impl FnOnce(&mut Call) -> Result<T, Failure>,
 ) -> Result<T, Error> {
@@ -323,7 +338,8 @@ fn memory(caller: &Caller<'_, Run>) -> Result<Memory, Error> {
     caller.data().memory.ok_or_else(|| Error::new("no memory is exported"))
 }
 
-/// A range of the module's memory. The caller pays for it, or ends the call.
+/// Copies up to `max` bytes out of the module's memory. This charges no fuel, so the host function
+/// must either charge for the bytes or end the call.
 fn get(caller: &Caller<'_, Run>, at: u32, length: u32, max: usize) -> Result<Vec<u8>, Error> {
     let (at, length) = (at as usize, length as usize);
     if length > max {
@@ -336,7 +352,8 @@ fn get(caller: &Caller<'_, Run>, at: u32, length: u32, max: usize) -> Result<Vec
     range.map(<[u8]>::to_vec).ok_or_else(|| TrapCode::MemoryOutOfBounds.into())
 }
 
-/// The same as a text. No use of it keeps more than a log does, so the rest is not decoded.
+/// Reads a text from the module's memory. No host function keeps a text that is longer than a
+/// call's log may be, so any bytes beyond that length are dropped before decoding.
 fn text(caller: &Caller<'_, Run>, at: u32, length: u32, max: usize) -> Result<String, Error> {
     let mut bytes = get(caller, at, length, max)?;
     bytes.truncate(MAX_LOG_BYTES.saturating_add(char::MAX.len_utf8()));
@@ -347,8 +364,12 @@ fn address(caller: &Caller<'_, Run>, at: u32) -> Result<Address, Error> {
     get(caller, at, 32, 32).map(|bytes| Address(bytes.try_into().unwrap_or_default()))
 }
 
-/// Writes as many of the bytes as there is room for. Answers how many there are, −1 for none. If
-/// they do not fit, `arguments` fetches them, so that a long value is not looked up twice.
+/// Writes up to `room` of the bytes into the module's memory. Returns their full length, or −1 if
+/// `bytes` is `None`.
+///
+/// If the bytes do not all fit, the host keeps them in place of the call's arguments. The module
+/// can then allocate a larger buffer and fetch them with the host function `arguments`. So a long
+/// value need not be looked up twice.
 fn put(
     caller: &mut Caller<'_, Run>,
     at: u32,
@@ -357,7 +378,7 @@ fn put(
 ) -> Result<i32, Error> {
     let Some(bytes) = bytes else { return Ok(-1) };
     let fitting = bytes.get(..room as usize).unwrap_or(bytes);
-    with(caller, |call| call.pay(0, fitting.len()))?;
+    with_call(caller, |call| call.pay(0, fitting.len()))?;
     memory(caller)?
         .write(&mut *caller, at as usize, fitting)
         .map_err(|_| Error::from(TrapCode::MemoryOutOfBounds))?;

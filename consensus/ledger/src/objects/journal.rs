@@ -1,26 +1,28 @@
-//! What the newest entries of the log have changed, and what a getter has read. Together they tell
-//! whether its answer still holds.
+//! Tracks which keys the newest log entries have changed, and which keys a getter has read.
+//! Together they tell whether the getter's answer is still valid.
 //!
-//! Neither is part of the state: a journal starts empty after a restart or a state sync.
+//! Neither is part of the shard's state, so a journal starts empty after a restart or a state sync.
 
 use imbl::Vector;
 use smt_types::Address;
 use std::sync::Arc;
 
-/// Most memory of a journal beside its newest span. That is some thousand lone operations.
+/// The memory limit of a journal in bytes, not counting its newest `Span`. It is enough for a few
+/// thousand log entries of one operation each.
 const JOURNAL_BYTES_MAX: usize = 1 << 20;
 
-/// The memory that a key takes beside its bytes, about.
+/// The approximate memory overhead of a key, in bytes.
 const KEY_BYTES: usize = 48;
 
 /// A range of keys: the first and the last.
 pub type KeyRange = (Vec<u8>, Vec<u8>);
 
-/// Stands for all that changes without a write, such as the time. No row has the empty key.
+/// A marker in a read set for inputs that change without a write, such as the time. It cannot match
+/// a row, because no row has the empty key.
 pub(super) const VOLATILE: KeyRange = (Vec::new(), Vec::new());
 
-/// The keys on which something depends, as disjoint ranges in order. No range spans two objects.
-/// Copies share the bytes.
+/// The keys on which an answer depends, as sorted, disjoint ranges. No range spans two objects.
+/// Clones share their memory.
 #[derive(Clone, Debug)]
 pub struct ReadSet(Arc<[KeyRange]>);
 
@@ -39,34 +41,34 @@ impl ReadSet {
         ReadSet(ranges.into())
     }
 
-    /// Depends on every operation of an object, including those that change nothing. A journal
-    /// lists them under the bare address.
+    /// Returns a read set that matches every operation on an object, including those that change
+    /// nothing. The journal records such operations under the object's bare address.
     #[must_use]
     pub fn operations_of(object: &Address) -> ReadSet {
         ReadSet::new(vec![(object.0.to_vec(), object.0.to_vec())])
     }
 
-    /// Its ranges.
+    /// Returns the ranges in ascending order.
     #[must_use]
     pub fn ranges(&self) -> &[KeyRange] {
         &self.0
     }
 
-    /// Whether a range has this key.
+    /// Returns whether `key` lies in one of the ranges.
     #[must_use]
     pub fn contains(&self, key: &[u8]) -> bool {
         let index = self.0.partition_point(|(_, last)| last.as_slice() < key);
         self.0.get(index).is_some_and(|(first, _)| first.as_slice() <= key)
     }
 
-    /// Whether the answer can change although none of the keys does, as when the getter has read
-    /// the time.
+    /// Returns whether the answer can change even if none of the keys changes. This is the case if
+    /// the getter has read the time, for example.
     #[must_use]
     pub fn is_volatile(&self) -> bool {
         self.0.first() == Some(&VOLATILE)
     }
 
-    /// The memory that it takes, about.
+    /// Returns the approximate memory that the set takes, in bytes.
     #[must_use]
     pub fn bytes(&self) -> usize {
         self.0
@@ -76,10 +78,10 @@ impl ReadSet {
     }
 }
 
-/// The keys that consecutive entries have changed.
+/// The keys that a run of consecutive log entries has changed.
 #[derive(Debug)]
 struct Span {
-    /// Position of the last of them.
+    /// The position of the span's last log entry.
     end: u64,
     keys: Vec<Vec<u8>>,
 }
@@ -93,29 +95,31 @@ impl Span {
     }
 }
 
-/// The keys that the newest entries have changed. A copy costs nothing and stays as it is.
+/// The keys that the newest log entries have changed. A clone is cheap, and is not affected by
+/// later changes.
 #[derive(Clone, Debug, Default)]
 pub struct Journal {
-    /// It has all changes after this position.
+    /// The log position after which the journal has all changes.
     start: u64,
     spans: Arc<Vector<Arc<Span>>>,
     bytes: usize,
 }
 
 impl Journal {
-    /// A journal that knows nothing of the entries up to `position`.
+    /// Creates an empty journal that covers the entries after `position`.
     #[must_use]
     pub fn after(position: u64) -> Journal {
         Journal { start: position, ..Journal::default() }
     }
 
-    /// Position of its last entry.
+    /// Returns the position of the last log entry that the journal covers.
     #[must_use]
     pub fn end(&self) -> u64 {
         self.spans.back().map_or(self.start, |span| span.end)
     }
 
-    /// Appends what the entries up to `end` have changed, and forgets the oldest ones.
+    /// Appends the keys that the entries up to `end` have changed. Drops the oldest spans if the
+    /// journal is over its memory limit.
     pub fn push(&mut self, end: u64, keys: Vec<Vec<u8>>) {
         let (spans, span) = (Arc::make_mut(&mut self.spans), Span { end, keys });
         while self.bytes > JOURNAL_BYTES_MAX
@@ -127,8 +131,8 @@ impl Journal {
         spans.push_back(Arc::new(span));
     }
 
-    /// The keys that have changed after `position`, some perhaps twice. `None` if it does not reach
-    /// back so far.
+    /// Returns the keys that have changed after `position`, possibly with duplicates. Returns
+    /// `None` if the journal does not reach back that far.
     #[must_use]
     pub fn since(&self, position: u64) -> Option<impl Iterator<Item = &[u8]>> {
         let spans = self.spans.iter().rev().take_while(move |span| span.end > position);

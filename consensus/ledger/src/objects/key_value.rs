@@ -13,14 +13,14 @@ use smt_types::operation::Outcome;
 /// Most pairs in an answer of `list`.
 const LIST_MAX: u32 = 1_000;
 
-/// The program.
+/// The program of the built-in table.
 #[derive(Clone, Copy, Debug)]
 pub struct KeyValue;
 
 impl KeyValue {
     pub(super) const DESCRIPTION: &str = include_str!("key_value.json");
 
-    /// Id of a method.
+    /// Returns the id of the method with this name.
     #[must_use]
     pub fn method(name: &str) -> Option<u32> {
         let description = Description::read(KeyValue.description()).ok()?;
@@ -81,7 +81,7 @@ impl Program for KeyValue {
     }
 }
 
-/// All values were texts when they were written.
+/// Decodes a stored key or value. Nothing is lost, because only texts are ever written.
 fn text(bytes: Option<Vec<u8>>) -> Option<String> {
     bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
 }

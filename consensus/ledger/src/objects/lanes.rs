@@ -1,16 +1,19 @@
-//! Lanes: what makes each operation run at most once, in a bounded state
+//! Lanes ensure that each operation runs at most once, with a bounded amount of state
 //! (`docs/internals/protocol.md`, 9).
 //!
-//! A lane's row has its next seq, and lasts until every operation that has run in it has expired.
-//! So an operation that comes again finds either its seq used or its time over. A row whose time is
-//! over counts as absent, so it does not matter how soon it is deleted.
+//! A *lane* is a sequence of one caller's operations on one object, numbered by `seq`. Its row
+//! holds the next seq, and lasts until every operation that has run in the lane has expired. If an
+//! operation is submitted again while the row exists, its seq is already used. If it is submitted
+//! later, it has expired. An expired row counts as absent, so it does not matter how soon it is
+//! deleted.
 //!
-//! The rows are under the address of zeros, beside those of `queue`, and belong to no quota.
+//! The rows are stored under the all-zero address, beside those of `queue`, and count against no
+//! quota. Each key is the concatenation of the listed parts.
 //!
 //! | key | value |
 //! | --- | --- |
 //! | `l`, object, caller's key, lane | [`Row`] |
-//! | `x`, the row's time (big endian), object, caller's key, lane | none: the lanes in the order in which they end |
+//! | `x`, the row's expiry time (big endian), object, caller's key, lane | empty; these keys index the lanes by expiry |
 
 use super::state::{Bytes, Changes, States, decode, ledger_key};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -18,21 +21,22 @@ use smt_consensus::planted::{Bug, planted};
 use smt_types::log::MAX_ENTRY_ITEMS;
 use smt_types::{Canonical, LaneId, Operation, Seq};
 
-/// Most lanes that an entry deletes: twice as many as it can begin.
+/// The most lanes that one log entry deletes, which is twice as many as it can create.
 const DELETED_MAX: usize = 2 * MAX_ENTRY_ITEMS as usize;
 
-/// Rows last until a whole second, so that a busy lane seldom moves in the index.
+/// Expiry times are rounded up to a whole second, so that a busy lane seldom moves in the expiry
+/// index.
 const STEP_US: u64 = 1_000_000;
 
-/// What is known of a lane.
+/// The stored state of a lane.
 #[derive(Clone, Copy, Debug, Default, BorshSerialize, BorshDeserialize)]
 pub(super) struct Row {
     pub(super) next: Seq,
-    /// By this time all operations that have run in the lane have expired, microseconds.
+    /// The time by which all operations that have run in the lane have expired, in microseconds.
     pub(super) until_us: u64,
 }
 
-/// `lane`: the bytes of a [`LaneId`].
+/// Returns the key of a lane's row. `lane` is an encoded [`LaneId`].
 fn row_key(lane: &[u8]) -> Bytes {
     ledger_key(b'l', &[lane])
 }
@@ -45,20 +49,19 @@ fn stored(states: &States, lane: &[u8]) -> Option<Row> {
     decode(states.get(&row_key(lane))?)
 }
 
-/// A lane's row, unless its time is over.
+/// Returns a lane's row, unless it has expired at `time_us`.
 pub(super) fn row(states: &States, lane: &LaneId, time_us: u64) -> Option<Row> {
     stored(states, &lane.to_bytes()).filter(|row| row.until_us > time_us)
 }
 
-/// The changes by which an operation uses its seq. `None` if it may not run at this time, or is not
-/// the next of its lane.
+/// Returns the changes that mark an operation's seq as used. Returns `None` if the operation may
+/// not run at this time, or is not the next one in its lane.
 pub(super) fn advance(states: &States, operation: &Operation, time_us: u64) -> Option<Changes> {
     let lane = operation.lane_id().to_bytes();
     let old = stored(states, &lane);
     let before = old.filter(|row| row.until_us > time_us).unwrap_or_default();
-    if !operation.is_timely(time_us)
-        || (before.next != operation.seq && !planted(Bug::IgnoreOperationSeq))
-    {
+    let is_out_of_order = || before.next != operation.seq && !planted(Bug::IgnoreOperationSeq);
+    if !operation.is_timely(time_us) || is_out_of_order() {
         return None;
     }
     let own_us = operation.expires_us.checked_next_multiple_of(STEP_US)?;
@@ -74,7 +77,7 @@ pub(super) fn advance(states: &States, operation: &Operation, time_us: u64) -> O
     Some(changes)
 }
 
-/// The changes that delete the oldest lanes whose time is over.
+/// Returns the changes that delete the oldest expired lanes.
 pub(super) fn ended(states: &States, time_us: u64) -> Changes {
     let (first, end) = (index_key(0, &[]), index_key(time_us.saturating_add(1), &[]));
     let length = first.len();

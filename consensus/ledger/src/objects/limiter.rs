@@ -4,11 +4,14 @@ use super::structure::{ELEMENTS_MAX, PAGES_MAX};
 use wasmi::ResourceLimiter;
 use wasmi::errors::{LimiterError, MemoryError, TableError};
 
-/// Tells growth beyond a limit, which fails on every replica, from a failed allocation, which does
-/// not. Left to itself, the engine would give the module −1 for both.
+/// Enforces the limits, and records whether the machine has run out of memory.
+///
+/// A module's memory can fail to grow for two reasons. Exceeding a limit happens alike on every
+/// replica, but a failed allocation happens only on this machine. By default, the engine would
+/// return −1 to the module in both cases, and replicas could then diverge.
 #[derive(Default)]
 pub(super) struct Limiter {
-    /// The machine had no memory for what the limits allow.
+    /// Whether the machine has failed to allocate memory that the limits allow.
     pub(super) is_exhausted: bool,
 }
 

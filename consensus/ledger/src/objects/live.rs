@@ -26,37 +26,39 @@ pub use smt_types::registry::{built_in, registry_of};
 use smt_types::{Address, Amount, Budgets, Digest, LaneId, Limits, Rules, Seq, ShardAddress};
 use std::sync::Arc;
 
-/// Most removed programs that a replay compiles again.
+/// The most programs that a replay of a past operation compiles again because they have been
+/// removed since.
 const REMOVED_MAX: usize = 8;
 
-/// What all operations up to an entry of the log have made of a shard's objects. A copy costs
-/// nothing and stays as it is: readers on other threads take one.
+/// The state of a shard's objects after all log entries up to some position. A clone is cheap and
+/// is not affected by later changes, so readers on other threads use one.
 #[derive(Clone, Debug)]
 pub struct LiveObjects {
     shard: ShardAddress,
-    /// Those of the genesis.
+    /// The limits from the genesis. The budgets in them may have been changed since.
     pub(super) limits: Limits,
     pub(super) fee_account: Option<Address>,
     table: Address,
     pub(crate) registry: Address,
     pub(crate) states: States,
-    /// The programs that `states` has published.
+    /// The compiled form of the programs that are published in `states`.
     pub(crate) programs: Programs,
     pub(crate) ran: u64,
     pub(super) journal: Journal,
 }
 
-/// What an entry of the log has done.
+/// The results of running one log entry, which accumulate as its items run.
 #[derive(Debug, Default)]
 pub(crate) struct Done {
     pub(crate) ran: Vec<Ran>,
-    /// Keys that it has changed.
+    /// The keys that the entry has changed.
     pub(crate) changed: Vec<Bytes>,
     pub(super) fuel: u64,
-    /// What each item has used, and the buckets after that.
+    /// What each item has used. `budget` has the levels of the shard's buckets afterwards.
     pub(super) used: Vec<Used>,
     pub(super) budget: Budget,
-    /// Who pays for the item that is running. `None` without prices, and for a delivery.
+    /// The payer and gas allowance of the running item. It is `None` on a network without prices,
+    /// and for a `Deliver` item.
     pub(super) tab: Option<Tab>,
     /// The gas that the items have taken from balances, and the money that the fee account gets for
     /// it.
@@ -69,17 +71,17 @@ pub(crate) struct Done {
 pub struct Queried {
     /// The answer.
     pub outcome: Outcome,
-    /// Fuel that it has used.
+    /// The fuel that the getter has used.
     pub fuel: u64,
     /// What the answer depends on, including [the time](ReadSet::is_volatile).
     pub reads: ReadSet,
-    /// Whether the getter has asked who calls, with or without a login. If not, everybody gets this
-    /// answer.
+    /// Whether the getter has asked for its caller, with or without a login. If not, the answer is
+    /// the same for all callers.
     pub has_read_caller: bool,
 }
 
 impl Queried {
-    /// The memory that it takes, about.
+    /// Returns the approximate memory that the answer takes, in bytes.
     #[must_use]
     pub fn bytes(&self) -> usize {
         self.reads.bytes().saturating_add(
@@ -88,7 +90,7 @@ impl Queried {
     }
 }
 
-/// A program, and the object that runs it.
+/// An object's program, with the object's owner and any upgrade in progress.
 pub(super) struct Found {
     pub(super) program: Arc<dyn Program>,
     hash: Digest,
@@ -99,7 +101,8 @@ pub(super) struct Found {
 /// The description of an object of a shard, if it is a built-in one.
 #[must_use]
 pub fn built_in_description(shard: ShardAddress, object: &Address) -> Option<&'static str> {
-    // The table of a shard that a restart has split stays at its address.
+    // A restart may have split a larger shard to make this one. The built-in table of that larger
+    // shard keeps its address, so check the tables of all enclosing shard addresses too.
     let mut tables = (0..=shard.level()).filter_map(|level| shard.prefix(level)).map(built_in);
     if tables.any(|table| table == *object) {
         return Some(KeyValue::DESCRIPTION);
@@ -108,7 +111,8 @@ pub fn built_in_description(shard: ShardAddress, object: &Address) -> Option<&'s
 }
 
 impl LiveObjects {
-    /// The live state whose last entry is number `ran`. Compiles all its programs.
+    /// Builds the live state from `states`, the result of the log up to position `ran`. Compiles
+    /// all published programs.
     pub(crate) fn new(
         shard: ShardAddress,
         limits: Limits,
@@ -131,19 +135,20 @@ impl LiveObjects {
         live
     }
 
-    /// Modules that are published from now on are checked by `rules`.
+    /// Sets the rules by which modules are checked when they are published.
     pub(crate) fn change_rules(&mut self, rules: Rules) {
         self.programs.rules = rules;
     }
 
-    /// The same objects in an earlier state, whose last entry is number `ran`. It lacks the
-    /// programs that have been removed since: see [`LiveObjects::with_removed_programs`].
+    /// Returns a copy with the earlier `states`, the result of the log up to position `ran`. The
+    /// copy lacks the compiled programs that have been removed since: see
+    /// [`LiveObjects::with_removed_programs`].
     pub(crate) fn at(&self, states: States, ran: u64) -> LiveObjects {
         LiveObjects { states, ran, journal: Journal::after(ran), ..self.clone() }
     }
 
-    /// Compiles the programs that this earlier state has and the newest lacks. `None` if they are
-    /// too many for a reader to wait for.
+    /// Compiles the programs that are published in this earlier state but have been removed since.
+    /// Returns `None` if there are more than `REMOVED_MAX`, because the client would wait too long.
     pub(super) fn with_removed_programs(mut self) -> Option<LiveObjects> {
         let removed = Some(self.uncompiled()).filter(|removed| removed.len() <= REMOVED_MAX)?;
         removed.iter().for_each(|program| self.compile(program));
@@ -161,20 +166,21 @@ impl LiveObjects {
 
     fn compile(&mut self, program: &Digest) {
         if let Some(bytes) = self.program(program) {
-            // The registry has checked it. A state that nobody has certified can hold anything, and
-            // its objects then have no program.
+            // The registry checks each module before publishing it. So compiling can fail only in a
+            // state that no quorum has certified, which may contain anything. The error is ignored,
+            // and the module's objects then have no program.
             drop(self.programs.insert(*program, &bytes));
         }
     }
 
-    /// The bounds of the shard with its present budgets, and prices.
+    /// Returns the shard's limits and prices, with its current budgets.
     #[must_use]
     pub fn limits(&self) -> Limits {
         let Budgets { fuel_per_second, bytes_per_second, .. } = self.budgets();
         Limits { fuel_per_second, bytes_per_second, ..self.limits }
     }
 
-    /// The rates of the buckets.
+    /// Returns the fuel and bytes that the shard's objects may use per second.
     #[must_use]
     pub fn budgets(&self) -> Budgets {
         budgets::get(&self.states, &self.limits)
@@ -190,7 +196,7 @@ impl LiveObjects {
         self.fee_account
     }
 
-    /// The buckets after the last entry.
+    /// Returns the levels of the shard's token buckets after the last entry.
     #[must_use]
     pub fn budget(&self) -> Budget {
         super::queue::budget(&self.states)
@@ -202,12 +208,12 @@ impl LiveObjects {
         self.ran
     }
 
-    /// All objects' states: object ‖ key, and value.
+    /// Returns the rows of all objects, as pairs of object ‖ key and value.
     pub(crate) fn all(&self) -> impl Iterator<Item = (Vec<u8>, &[u8])> {
         self.states.iter()
     }
 
-    /// The highest ordinal that an operation in it could have.
+    /// Returns the highest ordinal that an operation in the last entry could have.
     #[must_use]
     pub fn last_ordinal(&self) -> u64 {
         ordinal(self.ran, MAX_ENTRY_ITEMS.saturating_sub(1))
@@ -220,14 +226,14 @@ impl LiveObjects {
             || self.instance(object).is_some_and(|found| !found.is_removed())
     }
 
-    /// An object that somebody has created. After its removal, this stays until its state is
-    /// deleted.
+    /// Returns the registry's record of an object that is not built in. The record of a removed
+    /// object remains until its state is deleted.
     #[must_use]
     pub fn instance(&self, object: &Address) -> Option<Instance> {
         records::instance(&self.registry, &self.states, object)
     }
 
-    /// What an object offers, as JSON. `None` if there is no such object.
+    /// Returns an object's description as JSON, or `None` if there is no such object.
     #[must_use]
     pub fn description(&self, object: &Address) -> Option<String> {
         self.find(object).map(|found| found.program.description().to_owned())
@@ -239,7 +245,7 @@ impl LiveObjects {
         records::module(&self.registry, &self.states, program)
     }
 
-    /// A published program.
+    /// Returns the compiled module of a published program.
     pub(crate) fn module(&self, program: &Digest) -> Option<Arc<Module>> {
         self.programs.get(program)
     }
@@ -248,7 +254,8 @@ impl LiveObjects {
         self.find_by(object, || self.instance(object).filter(|found| !found.is_removed()))
     }
 
-    /// The same for the object of a call, whose operation may have created or destroyed it.
+    /// Finds the program of a call's object. It sees the call's uncommitted changes, because the
+    /// operation may have created or destroyed the object.
     fn find_for(&self, call: &Call) -> Option<Found> {
         self.find_by(&call.context.object, || call.instance(&self.registry, &call.context.object))
     }
@@ -275,7 +282,7 @@ impl LiveObjects {
         Some(Found { program: self.module(&program)?, hash: program, owner, upgrade })
     }
 
-    /// The log's time: that of the last entry that has been run, microseconds.
+    /// Returns the time of the last log entry that has run, in microseconds.
     #[must_use]
     pub fn time_us(&self) -> u64 {
         queue::time_us(&self.states)
@@ -289,7 +296,8 @@ impl LiveObjects {
         }
     }
 
-    /// A lane. `None` if there is no such object.
+    /// Returns the state of a lane (one caller's sequence of operations on an object), or `None` if
+    /// there is no such object.
     #[must_use]
     pub fn lane(&self, lane: &LaneId) -> Option<LaneState> {
         let is_open = self.is_open(&lane.object);
@@ -303,8 +311,8 @@ impl LiveObjects {
         lanes::row(&self.states, lane, self.time_us()).map_or(Seq(0), |row| row.next)
     }
 
-    /// Enters changes, compiles the programs that they publish, and drops those that they remove.
-    /// Returns their keys.
+    /// Applies changes, compiles the programs that they publish, and drops the programs that they
+    /// remove. Returns the changed keys.
     pub(crate) fn apply(&mut self, changes: Changes) -> Vec<Bytes> {
         if changes.is_empty() {
             return Vec::new();
@@ -334,12 +342,13 @@ impl LiveObjects {
         }
     }
 
-    /// Completes the context of a call with what follows from its object and the shard.
+    /// Fills in the parts of a call's context that depend on its object and on the shard.
     pub(super) fn context(&self, program: Digest, owner: Address, context: Context) -> Context {
         Context { program, owner, registry: self.registry, fee: self.limits.fee(), ..context }
     }
 
-    /// Calls any method of an object's program.
+    /// Calls a method of an object's program, without checking that the method is public. The call
+    /// fails if an upgrade blocks it or if it exceeds a quota.
     pub(super) fn enter(
         &self,
         found: &Found,
@@ -356,8 +365,10 @@ impl LiveObjects {
                 call.base.extend(SAVED);
             }
         }
-        // An operation's log is for the owner of its object. Built-in objects have no owner, and
-        // pass on the log of `init`.
+        // The lines that programs log during an operation are shown to the owner of the operation's
+        // object. So if a nested call enters an object with another owner, its lines are dropped.
+        // Built-in objects have no owner and are exempt, so that the lines of `init` pass through
+        // the registry.
         let owners = [call.context.owner, found.owner];
         let is_foreign = call.context.owner != found.owner && !owners.contains(&Address::default());
         call.context = self.context(found.hash, found.owner, call.context);
@@ -370,8 +381,8 @@ impl LiveObjects {
         charges::admit(&self.storage(), &self.states, called)
     }
 
-    /// Calls a method that only reads. `None` if there is no such object. `time_us`: the time that
-    /// it sees. `caller`: who has logged in.
+    /// Calls a method that only reads. `time_us` is the time that the method sees, and `caller` is
+    /// the logged-in key, if any. Returns `None` if there is no such object.
     #[must_use]
     pub fn query(
         &self,
@@ -392,13 +403,14 @@ impl LiveObjects {
         let call = Call { is_query: true, ..Call::new(context, &self.states, MAX_FUEL) };
         let Called { outcome, mut reads, has_read_caller, fuel, .. } =
             self.has(object).then(|| self.call(call, method, arguments))?;
-        // The registry does not record what it reads.
+        // The registry does not record what it reads, so assume that its answer depends on the time
+        // and the caller.
         reads.extend((*object == self.registry).then_some(VOLATILE));
         let has_read_caller = has_read_caller || *object == self.registry;
         Some(Queried { outcome, fuel, reads: ReadSet::new(reads), has_read_caller })
     }
 
-    /// What the newest entries have changed.
+    /// Returns the journal of the keys that the newest entries have changed.
     #[must_use]
     pub fn journal(&self) -> &Journal {
         &self.journal
@@ -434,7 +446,8 @@ impl Shard for LiveObjects {
             Some(found) => self.enter(&found, call, method, arguments),
         };
         if is_query {
-            // Another program may answer differently.
+            // An upgrade could change the answer, so the query also depends on the object's
+            // registry record.
             let instance = instance_key(&self.registry, &object);
             called.reads.push((instance.clone(), instance));
         }

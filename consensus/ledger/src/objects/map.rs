@@ -1,8 +1,11 @@
 //! An ordered map from bytes to bytes: a copy-on-write B+ tree whose leaves are packed pages.
 //!
-//! A general map needs two allocations and two pointers for each row, and repeats the object's
-//! address in every key. For a small row, that is several times its content. The shape of the tree
-//! depends on the order of the changes, and nothing outside this module can see it.
+//! It exists to save memory. A general-purpose map needs two allocations and two pointers for each
+//! row, and repeats the object's address in every key. For a small row, that overhead is several
+//! times its content.
+//!
+//! The shape of the tree depends on the order of the changes, but nothing outside this module can
+//! see the shape.
 
 #![allow(
     clippy::indexing_slicing,
@@ -21,15 +24,15 @@ use std::fmt;
 use std::mem::take;
 use std::sync::Arc;
 
-/// A larger page is split, and so is a branch with more children. Below a third of that, a node is
-/// merged with its neighbour.
+/// A page larger than `PAGE_BYTES` is split, and so is a branch with more than `CHILDREN_MAX`
+/// children. A node below a third of its limit is merged with a neighbour.
 pub(super) const PAGE_BYTES: usize = 1 << 10;
 const CHILDREN_MAX: usize = 16;
 
 /// A key and its value.
 pub(crate) type Row<'a> = (Vec<u8>, &'a [u8]);
 
-/// A copy costs nothing and stays as it is.
+/// An ordered map from bytes to bytes. A clone is cheap, and is not affected by later changes.
 #[derive(Clone, Default)]
 pub(crate) struct Map {
     root: Node,
@@ -44,10 +47,10 @@ enum Node {
 
 #[derive(Clone)]
 struct Branch {
-    /// The keys of child `i` are less than bound `i`, and those of the next child are not. Bounds
-    /// seldom change, so copies share them.
+    /// The separator keys. The keys in child `i` are less than bound `i`, and the keys in child
+    /// `i + 1` are not. Bounds seldom change, so copies of the branch share them.
     bounds: Arc<Bounds>,
-    /// At least two, all of the same height.
+    /// The children. There are at least two, and all have the same height.
     children: Vec<Node>,
 }
 
@@ -64,7 +67,7 @@ impl Map {
         self.page(key).0.seek(key).value.map(Value::bytes)
     }
 
-    /// A value to keep. A long one is not copied.
+    /// Returns an owned value. A long value is shared instead of copied.
     pub(crate) fn get_shared(&self, key: &[u8]) -> Option<Arc<[u8]>> {
         self.page(key).0.seek(key).value.map(|value| match value {
             Value::Short(bytes) => bytes.into(),
@@ -81,7 +84,8 @@ impl Map {
         self.replace(key, value, &mut |_| ());
     }
 
-    /// The same, but if the key has a value, `on_old` sees that first. This spares a second search.
+    /// Sets or removes the value at a key, and first passes any old value to `on_old`. This saves a
+    /// second search.
     pub(crate) fn replace(
         &mut self,
         key: &[u8],
@@ -150,7 +154,7 @@ impl Map {
             .take_while(move |(key, _)| key.starts_with(prefix.as_ref()))
     }
 
-    /// The page to which the keys just before `key` belong, and the bound at which it begins.
+    /// Returns the page that holds the keys just before `key`, and that page's lower bound.
     fn page_before(&self, key: &[u8]) -> (&Page, Option<&[u8]>) {
         let (mut node, mut start) = (&self.root, None);
         loop {
@@ -196,8 +200,8 @@ impl Node {
         Node::Branch(Arc::new(Branch { bounds: Bounds::new(bounds.to_vec()), children }))
     }
 
-    /// Returns whether the key was there. The node may become too large or too small, which its
-    /// parent mends.
+    /// Sets or removes a row in this subtree, and returns whether the key was present. The node may
+    /// become too large or too small, in which case its parent rebalances it.
     fn set(&mut self, key: &[u8], value: Option<Value<'_>>, on_old: &mut dyn FnMut(&[u8])) -> bool {
         match self {
             Node::Leaf(page) => Page::set(page, key, value, on_old),
@@ -217,7 +221,8 @@ impl Node {
         }
     }
 
-    /// Keeps the first half, and returns the second with the bound between them.
+    /// Splits the node if it is too large. The node keeps the first half. Returns the separator key
+    /// between the halves, and a new node with the second half.
     fn split_if_large(&mut self) -> Option<(Arc<[u8]>, Node)> {
         match self {
             Node::Leaf(page) if page.weight() > PAGE_BYTES => {

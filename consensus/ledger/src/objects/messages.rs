@@ -1,9 +1,16 @@
-//! Delivers messages and their replies, and calls the methods that take them
+//! Delivers messages and their replies, and calls the methods that handle them
 //! (`docs/internals/protocol.md`, 9.5).
 //!
-//! The money that comes with either joins the object's balance within the call, so it stays there
-//! only if the call succeeds. A message that fails is refused, and its money goes back. A reply
-//! whose own method fails stays pending with its money, and anybody may run it again.
+//! A *message* is a payment to an object, or one object's call of another. Each gets exactly one
+//! *reply*, and a message from an object is *pending* until that reply has run. The sender prepays
+//! gas for both, which is called *postage*.
+//!
+//! A program handles plain payments in its *receiver method*. After sending a message, it can call
+//! `then` to name the *reply method* that will handle the reply.
+//!
+//! Money that comes with a message or reply is added to the object's balance inside the call, so it
+//! stays there only if the call succeeds. A message whose call fails is refused, and its money goes
+//! back. A reply whose method fails stays pending with its money, and any caller may retry it.
 
 use super::built_in::{answer, read};
 use super::call::{Call, Called, Context, MAX_FUEL, Shard, WRITE_FUEL};
@@ -22,14 +29,15 @@ use smt_types::operation::{Cause, DueCall, Failure, Notes};
 use smt_types::payment::MAX_SENT_BYTES;
 use smt_types::{Address, Amount, Bounded, Epoch, Seq};
 
-/// The outcome of a message that is refused without a call.
-pub(super) fn unread(message: Credit, failure: Failure) -> Called {
+/// Returns the result of a message that is refused without calling any method.
+pub(super) fn refuse_message(message: Credit, failure: Failure) -> Called {
     let (method, arguments) =
         message.call().map(|(method, arguments)| (method, arguments.to_vec())).unwrap_or_default();
     with_reply(Called::failed(failure), message, method, arguments)
 }
 
-/// Adds the one reply to the call that a message has caused.
+/// Adds the reply to the result of a message's call. The reply carries the answer, or a refusal if
+/// the call has failed.
 fn with_reply(mut called: Called, message: Credit, method: u32, arguments: Vec<u8>) -> Called {
     if called.outcome.as_ref().is_ok_and(|answer| answer.len() > MAX_SENT_BYTES) {
         called =
@@ -42,7 +50,8 @@ fn with_reply(mut called: Called, message: Credit, method: u32, arguments: Vec<u
         Err(_) if planted(Bug::KeepRefusedPayment) => {
             message.reply(Amount::ZERO, Content::refusal("", ""))
         }
-        // Replies are part of the state, so they contain no text of the engine.
+        // Replies become part of the state, on which all replicas must agree. So use a fixed text
+        // instead of one that depends on the WebAssembly engine.
         Err(failure) if failure.cause == Cause::Trapped => {
             message.refused(failure.word(), "the program has trapped")
         }
@@ -53,13 +62,13 @@ fn with_reply(mut called: Called, message: Credit, method: u32, arguments: Vec<u
     called
 }
 
-/// The arguments of a receiver method.
+/// Encodes the arguments of a receiver method, which handles plain payments.
 fn payment(amount: Amount, memo: &[u8], is_returned: bool) -> Vec<u8> {
     answer(&((amount.0, String::from_utf8_lossy(memo), is_returned),)).unwrap_or_default()
 }
 
-/// The arguments of a method that takes a reply: the record of its outcome, and then the items of
-/// the array that `then` was given.
+/// Encodes the arguments of a reply method. The first is the record of the message's outcome. The
+/// rest are the items of `further`, the array that the program passed to `then`.
 fn reply_arguments(reply: &Credit, further: &[u8]) -> Option<Vec<u8>> {
     let outcome = reply.outcome()?;
     let record =
@@ -70,7 +79,8 @@ fn reply_arguments(reply: &Credit, further: &[u8]) -> Option<Vec<u8>> {
 }
 
 impl Call {
-    /// The same call as one that a message or reply has caused, with its money in the balance.
+    /// Makes the sender of a message or reply the caller, and adds its money to the object's
+    /// balance inside this call.
     fn caused_by(mut self, credit: &Credit) -> Call {
         (self.context.caller, self.context.amount) = (credit.payer, credit.amount);
         self.count(credit.payee, |counters| counters.receive(credit.amount));
@@ -79,9 +89,12 @@ impl Call {
 }
 
 impl LiveObjects {
-    /// Runs a `Deliver` item. It refuses the messages that have expired or find no object, which
-    /// takes no turn of their receivers. Only then the item has an outcome, whose notes are the
-    /// replies.
+    /// Runs a `Deliver` item, which moves the messages and replies that cuts have brought into
+    /// their objects' queues.
+    ///
+    /// Messages that have expired, or whose object does not exist, are refused here, so that they
+    /// take no turn from their receiver's queue. If any are refused, it returns a result whose
+    /// notes hold the refusals. Otherwise it returns `None`.
     pub(super) fn deliver(&mut self, epoch: Epoch, done: &mut Done) -> Option<Called> {
         let mut sent = Vec::new();
         for message in self.queues(done).take_expired() {
@@ -99,7 +112,8 @@ impl LiveObjects {
                 (false, false) => {
                     sent.push(credit.refused("unknown_object", "there is no such object"))
                 }
-                // An object with pending messages cannot end, so this answers none.
+                // An object with pending messages cannot be removed, so no message is waiting for
+                // this reply.
                 (false, true) => {}
             }
         }
@@ -111,15 +125,18 @@ impl LiveObjects {
         })
     }
 
+    /// Stores a reply with the pending message that it answers, and adds it to its object's queue.
+    /// A reply that needs no call is handled at once instead.
     fn deliver_reply(&mut self, time_us: u64, reply: Credit, done: &mut Done) {
         let (object, number, pending) =
             (reply.payee, reply.seq, pending::answered_by(&self.states, &reply));
         let mut queues = self.queues(done);
         match pending {
-            // It is the balance of a destroyed object that this one has owned.
+            // No message is waiting for this reply. Such a reply is sent when an object that this
+            // object owned is destroyed, and it carries that object's balance.
             None => queues.count(&object, |counters| counters.receive(reply.amount)),
-            // Nobody is interested in this answer. A refusal is queued all the same, so that the
-            // object's log shows it.
+            // No method handles this answer and it carries no money, so just end the message. A
+            // refusal is queued even without a handler, so that it appears in the object's log.
             Some(Pending { then: None, .. })
                 if matches!(reply.content, Content::Answer(_)) && !reply.has_money() =>
             {
@@ -132,18 +149,23 @@ impl LiveObjects {
         }
     }
 
-    /// Runs a message with the gas that came with it. If it succeeds and has cost more, its
-    /// receiver sponsors the rest. One that fails costs the receiver nothing, because no gateway
-    /// has tried it.
+    /// Runs a message, and pays for it with the gas that came with it.
+    ///
+    /// If the call succeeds and costs more than that gas, the receiver pays the rest. A failed call
+    /// costs the receiver nothing. Unlike an operation, a message is not simulated by a gateway
+    /// first, so nothing filters out messages that will fail.
     pub(super) fn receive(&self, message: Credit, context: Context, done: &mut Done) -> Called {
-        // The registry sponsors nobody, so an object that sends to it pays the rest itself.
+        // The registry never pays for its callers. So if an object sends a message to the registry,
+        // the sender pays any cost beyond the prepaid gas.
         let sponsored = if message.payee == self.registry && message.payer.is_object() {
             message.payer
         } else {
             message.payee
         };
-        // A message that an object sends to itself or to its child may be a stranger's doing, so it
-        // counts as a guest's.
+        // A message from the object that owns the gas would normally have no rate limit. But a
+        // stranger may have caused that object to send the message to itself or to an object that
+        // it has created. So such a message is charged at the rate for guests (callers whom the
+        // program has not named).
         let is_own = self.limits.prices.is_some() && message.payer == self.sponsor(&sponsored);
         let behalf = if is_own { Address::default() } else { message.payer };
         let purse = self
@@ -158,15 +180,15 @@ impl LiveObjects {
             Ok(called) => called,
             Err(failure) => (Called::failed(failure), 0, Vec::new()),
         };
-        let called = with_reply(self.paid_for(called, done), message, method, arguments);
+        let called = with_reply(self.require_gas(called, done), message, method, arguments);
         if let Some(tab) = done.tab.as_mut().filter(|_| called.outcome.is_err()) {
             tab.allowance = 0;
         }
         called
     }
 
-    /// Calls the method that a message names, or the receiver if it names none. Also returns that
-    /// method and its arguments.
+    /// Calls the method that a message names, or the program's receiver method if it names none.
+    /// Also returns that method and its arguments.
     fn call_with_message(
         &self,
         call: Call,
@@ -184,8 +206,9 @@ impl LiveObjects {
         Ok((self.enter(&found, call, method, &arguments), method, arguments))
     }
 
-    /// Runs the reply to a pending message from the queue, and notes it if that fails. If the
-    /// object cannot pay for more, the reply has the fuel that the postage has paid for.
+    /// Runs the queued reply to a pending message, and records a failure so that the reply can be
+    /// retried. If the object cannot pay for a full call, the reply gets only the fuel that its
+    /// postage covers.
     pub(super) fn run_reply(
         &mut self,
         number: Seq,
@@ -206,13 +229,15 @@ impl LiveObjects {
             (Some(tab), Err(Failure { cause: Cause::OutOfFuel, .. })) => {
                 called.fail(refuse(tab.shortage.word(), tab.shortage.to_string()))
             }
-            _ => self.paid_for(called, done),
+            _ => self.require_gas(called, done),
         };
         let mut queues = self.queues(done);
         match (&called.outcome, &pending) {
             (Ok(_), _) => {}
-            // The receiver method was written for strangers' payments and may never accept this
-            // one, so a payee could fill the quota with such rows.
+            // The object's own payment has come back, and its receiver method has rejected the
+            // money. That method was written for payments from others, so a retry may never
+            // succeed. If the reply stayed pending, a payee could fill the object's quota by
+            // returning payments. So credit the money and end the message.
             (Err(_), Pending { then: None, reply: Some(reply), .. }) => {
                 queues.end_pending(&context.object, number);
                 queues.count(&context.object, |counters| counters.receive(reply.amount));
@@ -237,7 +262,8 @@ impl LiveObjects {
             })
         });
         let mut called = retried.map_or_else(Called::failed, |(called, _)| called);
-        // The method was not meant for this caller, who learns only whether it has succeeded.
+        // Anyone may retry a reply, but the reply method's result was not meant for them. So reveal
+        // only whether the method has succeeded.
         match &mut called.outcome {
             Ok(result) => *result = answer(&()).unwrap_or_default(),
             Err(failure) if failure.kind != "no_failed_reply" => {
@@ -248,8 +274,10 @@ impl LiveObjects {
         called
     }
 
-    /// Ends a pending message within the call that takes its reply. Without `then`, money that
-    /// comes back goes to the receiver method, and without that straight into the balance.
+    /// Calls the method that handles a reply, and ends the pending message inside that call.
+    ///
+    /// If the program named no method with `then`, returned money goes to the receiver method. If
+    /// there is no receiver method either, it goes straight into the balance.
     fn call_with_reply(&self, call: Call, pending: &Pending) -> Option<(Called, DueCall)> {
         let (reply, object) = (pending.reply.clone()?, call.context.object);
         let (found, mut call) = (self.find(&object)?, call.caused_by(&reply));

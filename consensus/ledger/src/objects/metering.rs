@@ -1,5 +1,8 @@
-//! Charges the items of the log to their payers, and tells the rest of a node who can pay
+//! Charges the log's items to their payers in gas, and tells the rest of the node who can pay
 //! (`docs/internals/protocol.md`, 9.9).
+//!
+//! A `Purse` is the gas balance that pays for a call, with the rate that limits it. A `Tab` is a
+//! purse together with what one item may take from it.
 
 use super::call::{Called, WRITE_FUEL};
 use super::gas::{self, Gas, Purse, fraction_key};
@@ -14,32 +17,33 @@ use smt_consensus::ports::Unpaid;
 use smt_types::gas::{CALL_GAS, FEE_GAS, Payer, Role, Shortage};
 use smt_types::{Address, Amount, LaneId};
 
-/// The gas and the fuel of giving a turn to an object whose scheduled calls have waited for a
-/// refill.
+/// The gas and the fuel that it costs to wake an object whose scheduled calls have been waiting for
+/// a refill.
 const WAKE_GAS: u64 = 10 * WRITE_FUEL;
 const WAKE_FUEL: u64 = 2 * WRITE_FUEL;
 
-/// Who would pay for a caller's next operation.
+/// The payer and the gas allowance of a caller's next operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Funds {
     /// The key or object whose gas it is.
     pub holder: Address,
-    /// What the caller is to that holder.
+    /// The caller's role for that holder, which selects the rate.
     pub role: Role,
     /// The most gas that the operation may cost.
     pub allowance: u64,
-    /// Why it may not cost more.
+    /// The shortage to report if the operation costs more than `allowance`.
     pub shortage: Shortage,
 }
 
 impl LiveObjects {
-    /// The gas that a key or an object has itself.
+    /// Returns the gas balance that a key or an object holds itself, ignoring any sponsor.
     #[must_use]
     pub fn gas(&self, holder: &Address) -> Gas {
         gas::get(&self.states, holder)
     }
 
-    /// The object whose gas, rates and members `object` uses: its first ancestor, or itself.
+    /// Returns the object whose gas, rates and members `object` uses. This is the object at the
+    /// start of its chain of creators, or `object` itself.
     #[must_use]
     pub fn sponsor(&self, object: &Address) -> Address {
         gas::sponsor(&self.registry, &self.states, object).0
@@ -51,7 +55,8 @@ impl LiveObjects {
         queue::turn(&self.states, object).sleeps_under.is_some()
     }
 
-    /// Who would pay for an operation at a time. `None` without prices.
+    /// Returns the payer and the allowance that an operation would have at `time_us`, or `None` on
+    /// a network without prices.
     #[must_use]
     pub fn funds(
         &self,
@@ -65,7 +70,7 @@ impl LiveObjects {
         Some(Funds { holder: purse.holder, role: purse.role, allowance, shortage })
     }
 
-    /// `None` without prices.
+    /// Returns the purse that pays for an operation, or `None` on a network without prices.
     pub(super) fn purse(&self, object: &Address, caller: &Address, payer: Payer) -> Option<Purse> {
         self.limits.prices.map(|_| match payer {
             Payer::Caller if !planted(Bug::ChargeObjectForCaller) => Purse::own(*caller),
@@ -92,7 +97,8 @@ impl LiveObjects {
         }
     }
 
-    /// Why the payer of a lane cannot cover every operation at a time, if that is so.
+    /// Returns why a lane's payer could not cover the most expensive call at `time_us`, or `None`
+    /// if it could.
     pub(crate) fn unpaid(&self, lane: &LaneId, time_us: u64) -> Option<Unpaid> {
         self.limits.prices?;
         let purse = self.purse(&lane.object, &lane.caller_address(), lane.payer)?;
@@ -102,16 +108,17 @@ impl LiveObjects {
         (allowance < CALL_GAS).then(|| Unpaid { shortage, wait_us: wait_us() })
     }
 
-    /// The call as it is if the tab of its item covers it, and otherwise as a failure.
-    pub(super) fn paid_for(&self, called: Called, done: &Done) -> Called {
+    /// Returns the call unchanged if the running item's tab covers its cost, and otherwise turns it
+    /// into a failure.
+    pub(super) fn require_gas(&self, called: Called, done: &Done) -> Called {
         match &done.tab {
             Some(tab) => tab.admit(&self.states, called),
             None => called,
         }
     }
 
-    /// Takes what an item has cost beyond its prepaid gas from its purse, unless that had nothing
-    /// for it.
+    /// Takes the part of an item's `gas` that was not prepaid from the tab's purse. Nothing is
+    /// taken if the tab's allowance is 0.
     pub(super) fn charge(&mut self, tab: &Tab, gas: u64, done: &mut Done) {
         let owed = gas.saturating_sub(tab.prepaid);
         if owed > 0 && tab.allowance > 0 {
@@ -125,8 +132,10 @@ impl LiveObjects {
         done.gas = done.gas.saturating_add(taken);
     }
 
-    /// Gives their turns back to the objects that have waited for the gas of `holder`. The refill
-    /// pays for that, so a tiny one cannot cost the holder more than it has brought.
+    /// Wakes the objects whose scheduled calls have been waiting for `holder` to get gas.
+    ///
+    /// Waking an object costs the holder gas. So this wakes only as many as the refill pays for.
+    /// Otherwise, a tiny refill could cost the holder more gas than it adds.
     pub(super) fn wake(&mut self, holder: &Address, refill: u64, done: &mut Done) {
         let affordable =
             usize::try_from(refill.min(self.gas(holder).balance) / WAKE_GAS).unwrap_or(usize::MAX);
@@ -134,12 +143,12 @@ impl LiveObjects {
         for sleeper in sleepers.take(affordable).collect::<Vec<_>>() {
             self.spend(&Purse::own(*holder), WAKE_GAS, done);
             done.fuel = done.fuel.saturating_add(WAKE_FUEL);
-            self.queues(done).keep_turn(&sleeper);
+            self.queues(done).refresh_turn(&sleeper);
         }
     }
 
-    /// Takes the price of the gas that an entry has spent from the registry's balance. The cut pays
-    /// it to the fee account.
+    /// Converts the gas that a log entry has spent into money, and deducts that from the registry's
+    /// balance, which holds the money paid for all gas. The cut then pays it to the fee account.
     pub(super) fn collect(&mut self, done: &mut Done) {
         let Some(prices) = self.limits.prices.filter(|_| done.gas > 0) else { return };
         let fraction: u128 = size::value(self.states.get(&fraction_key()));

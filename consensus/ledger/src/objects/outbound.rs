@@ -22,27 +22,31 @@ pub(super) const SEND_FUEL: u64 = 25_000;
 /// Most objects in a chain of calls.
 pub(super) const CHAIN_MAX: usize = 8;
 
-/// The refusal of a longer chain. It ends the whole operation, as a lack of fuel does: the first
-/// caller chooses how long the chain is, and must not choose which calls of another program fail.
+/// The kind of refusal for a chain of nested calls that is too long.
+///
+/// Like running out of fuel, this refusal ends the whole operation. If it failed only the innermost
+/// call, an attacker could call a program through a chain of just the right length, and so make
+/// that program's own nested calls fail.
 const TOO_DEEP: &str = "too_deep";
 
-/// Fuel of calling another object, for each entry that the operation has changed so far. That call
-/// copies and checks them all.
+/// The fuel that a nested call costs for each entry that the operation has changed so far, because
+/// the nested call copies and checks them all.
 pub(super) const CHANGE_FUEL: u64 = 400;
 
 /// Most scheduled calls that wait at one object.
 pub(super) const SCHEDULED_MAX: u32 = 10_000;
 
-/// The first byte of a CBOR array with 0 to 22 items. The reply is put before the items, and they
-/// still fit that byte.
+/// The possible first bytes of a CBOR array with 0 to 22 items. CBOR fits a length of up to 23 into
+/// the first byte, and one place must stay free, because the reply is later inserted before the
+/// other arguments of `then`.
 const SHORT_ARRAY: std::ops::Range<u8> = 0x80..0x97;
 
 /// CBOR's null: the answer to a payment that calls no program.
 const NULL: u8 = 0xf6;
 
 impl Call {
-    /// The shard's objects. An upgrade has no outbound effects, because it must be possible to undo
-    /// it.
+    /// Returns the shard's other objects. It fails during an upgrade, which must have no outbound
+    /// effects because it may be rolled back.
     pub(super) fn objects(&self) -> Result<&dyn Shard, Failure> {
         self.objects
             .as_deref()
@@ -69,13 +73,14 @@ impl Call {
         answer
     }
 
-    /// Checks that this call may act, and takes the fuel.
-    pub(super) fn act(&mut self, price: u64, bytes: usize) -> Result<(), Failure> {
+    /// Starts an outbound effect and charges its fuel. It fails in a query or an upgrade, which may
+    /// have no such effects.
+    pub(super) fn begin_effect(&mut self, price: u64, bytes: usize) -> Result<(), Failure> {
         self.objects()?;
         if self.is_query { Err(read_only()) } else { self.store(Expense::Effect, price, bytes) }
     }
 
-    /// What the object can spend.
+    /// Returns the money that the object can spend.
     pub(super) fn balance(&mut self) -> Result<Amount, Failure> {
         self.spend(Expense::Read, READ_FUEL, 0)?;
         let key = counters_key(&self.context.object);
@@ -83,15 +88,15 @@ impl Call {
         Ok(self.counters().balance)
     }
 
-    /// Pays the amount and the fee from the object's balance. The memo may be a call. An amount of
-    /// 0 does nothing.
+    /// Pays `amount` to `payee`, taking the amount and the fee from the object's balance. The memo
+    /// may encode a method call. An amount of 0 sends nothing.
     pub(super) fn transfer(
         &mut self,
         payee: Address,
         amount: Amount,
         memo: Vec<u8>,
     ) -> Result<(), Failure> {
-        self.act(SEND_FUEL, memo.len())?;
+        self.begin_effect(SEND_FUEL, memo.len())?;
         if amount == Amount::ZERO {
             self.latest = Some((payee, None));
             return Ok(());
@@ -108,7 +113,7 @@ impl Call {
         method: u32,
         arguments: &[u8],
     ) -> Result<(), Failure> {
-        self.act(SEND_FUEL, arguments.len())?;
+        self.begin_effect(SEND_FUEL, arguments.len())?;
         if !to.is_object() {
             return Err(refuse(
                 "unknown_object",
@@ -154,7 +159,7 @@ impl Call {
     /// Adds money to the reply that answers this call. Like any reply, it costs no fee and cannot
     /// be refused.
     pub(super) fn refund(&mut self, amount: Amount) -> Result<(), Failure> {
-        self.act(SEND_FUEL, 0)?;
+        self.begin_effect(SEND_FUEL, 0)?;
         self.debit(amount, Amount::ZERO).map(|()| self.refund = amount)
     }
 
@@ -180,9 +185,10 @@ impl Call {
             .insert(pending::key(&self.context.object, number), Some(pending.to_bytes().into()));
     }
 
-    /// Declares the gas of the message without money that this call has just sent.
+    /// Sets how much gas goes with the message that this call has just sent. The message must carry
+    /// no money.
     pub(super) fn declare_gas(&mut self, gas: u64) -> Result<(), Failure> {
-        self.act(READ_FUEL, 0)?;
+        self.begin_effect(READ_FUEL, 0)?;
         if !DECLARED_GAS.contains(&gas) {
             return Err(refuse(
                 "bad_gas",
@@ -207,10 +213,12 @@ impl Call {
         }
     }
 
-    /// Names the method that takes the reply to this call's latest payment or message. A payment
-    /// that calls no program is answered at once, so a program can treat all its payees alike.
+    /// Names the method that handles the reply to this call's latest payment or message.
+    ///
+    /// A payment that calls no program, such as one to a key, would never get a reply. So a
+    /// successful reply is queued for it at once, and a program can treat all its payees alike.
     pub(super) fn then(&mut self, method: u32, arguments: Vec<u8>) -> Result<(), Failure> {
-        self.act(WRITE_FUEL, arguments.len())?;
+        self.begin_effect(WRITE_FUEL, arguments.len())?;
         let (object, bad) = (self.context.object, |text: &str| refuse("bad_then", text));
         if !self.objects()?.takes_replies(&self.context.program, method) {
             return Err(bad(&format!("the program has no method `#[reply({method})]`")));
@@ -245,7 +253,7 @@ impl Call {
         Ok(())
     }
 
-    /// Schedules a call of the object's own. Returns its number.
+    /// Schedules a call of one of the object's own methods, and returns the number of that call.
     pub(super) fn schedule(
         &mut self,
         time_us: u64,
@@ -253,8 +261,9 @@ impl Call {
         method: u32,
         arguments: Vec<u8>,
     ) -> Result<u64, Failure> {
-        self.act(SEND_FUEL, arguments.len())?;
-        // Fail now, because no client is waiting when the scheduled call runs.
+        self.begin_effect(SEND_FUEL, arguments.len())?;
+        // Check the method now, so that the client sees the error. No client is waiting when the
+        // scheduled call runs.
         if !self.objects()?.offers(&self.context.program, method) {
             return Err(refuse(
                 "bad_schedule",
@@ -281,16 +290,18 @@ impl Call {
 
     /// Cancels a scheduled call, if it still waits.
     pub(super) fn cancel(&mut self, call: u64) -> Result<(), Failure> {
-        self.act(WRITE_FUEL.saturating_mul(2), 0)?;
+        self.begin_effect(WRITE_FUEL.saturating_mul(2), 0)?;
         self.requests.push((self.context.object, Request::Cancel(call)));
         Ok(())
     }
 
-    /// Calls another object of the family, or the registry, with the fuel that is left. If that
-    /// call fails, it has changed nothing and this one goes on.
+    /// Calls another object of the same family, or the registry, with the fuel that is left. If the
+    /// nested call fails, it changes nothing, its failure is returned inside `Ok`, and this call
+    /// continues.
     ///
     /// # Errors
-    /// What ends this call too: no fuel is left, or the chain is too long.
+    /// Returns the failures that end this call too: the fuel has run out, or the chain of calls is
+    /// too long.
     pub(super) fn invoke(
         &mut self,
         object: Address,
@@ -317,7 +328,7 @@ impl Call {
             }
             () => {
                 let nested = NestedCall { object, caller: self.context.object, method };
-                self.nest(nested, |shard, inner| shard.call(inner, method, arguments))?
+                self.run_nested(nested, |shard, inner| shard.call(inner, method, arguments))?
             }
         };
         let Err(failure) = outcome else { return Ok(outcome) };
@@ -333,8 +344,12 @@ impl Call {
         }))
     }
 
-    /// On whose behalf a nested call runs. Objects with one sponsor are one application, in which
-    /// the first caller counts. A foreign program must not act for whoever has called it.
+    /// Returns the address on whose behalf a nested call runs, which selects the gas rate.
+    ///
+    /// Objects whose gas is paid by the same sponsor form one application. A call within an
+    /// application still runs on behalf of the original caller. A call into another application
+    /// runs on behalf of the calling object. Otherwise, any program could use up its caller's rate
+    /// in other applications.
     fn behalf_of(&self, nested: &NestedCall) -> Address {
         let Context { object, behalf, registry, fee, .. } = self.context;
         let sponsor = |object| self.gas_holder(object);
@@ -346,11 +361,11 @@ impl Call {
         }
     }
 
-    /// Lets `enter` run a call inside this one, and takes over what it has done.
+    /// Runs a nested call through `enter`, and merges its fuel and effects into this call.
     ///
     /// # Errors
     /// As for [`Call::invoke`].
-    pub(super) fn nest(
+    pub(super) fn run_nested(
         &mut self,
         nested: NestedCall,
         enter: impl FnOnce(&dyn Shard, Call) -> Called,
@@ -366,7 +381,8 @@ impl Call {
             return Err(refuse(TOO_DEEP, text));
         }
         let (is_query, changes, seed) = (self.is_query, self.changes.clone(), self.context.seed);
-        // Each nested call finds less fuel left, and so gets a seed of its own.
+        // The remaining fuel is lower at each nested call, so hashing it in gives each call its own
+        // seed.
         let seed =
             if is_query { seed } else { hash::hash_of(Domain::OperationSeed, &(seed, self.fuel)) };
         let (object, caller, behalf) = (nested.object, nested.caller, self.behalf_of(&nested));

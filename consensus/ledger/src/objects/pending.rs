@@ -1,8 +1,10 @@
-//! The messages that objects have sent, until their replies have run.
+//! Tracks the messages that objects have sent, until their replies have run.
 //!
-//! Each has a row under the address of zeros, with the key `m`, object, number. The row counts
-//! against its sender's quota from the start with all the room that the reply will need, so no
-//! reply is ever refused.
+//! Each message has a row under the all-zero address. Its key is `m`, followed by the sending
+//! object and the message's number.
+//!
+//! When a message is sent, its sender's storage quota is charged for all the space that the reply
+//! will need. So a reply never has to be refused for lack of space.
 
 use super::size::{Charge, Usage, row_cost};
 use super::state::{Bytes, States, decode, ledger_key};
@@ -10,8 +12,8 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::credit::{Credit, MAX_CREDIT_BYTES};
 use smt_types::{Address, PaymentId, Seq};
 
-/// The bytes that a row has at most beside the memo and the arguments of `then`: the reply, the
-/// word for a failure, and fixed fields.
+/// The most bytes that a row needs apart from the memo and the arguments of `then`. They hold the
+/// reply, the kind of a failure, and the fixed fields.
 const RESERVED_BYTES: usize = MAX_CREDIT_BYTES + 256;
 
 /// The bytes of the row that puts the reply into the object's queue.
@@ -20,20 +22,20 @@ const QUEUED_BYTES: usize = 144;
 /// A message whose reply has not run yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Pending {
-    /// Where it was sent.
+    /// The address to which the message was sent.
     pub to: Address,
-    /// On whose behalf. What its reply costs beyond the postage counts against the rate of this
-    /// address.
+    /// The address on whose behalf the message was sent. Any cost of the reply beyond the prepaid
+    /// gas counts against this address's gas rate.
     pub behalf: Address,
-    /// Its memo, unless that was a call. The receiver method gets it if the money comes back and
-    /// there is no `then`.
+    /// The message's memo, which is empty if the message was a method call. If the money comes back
+    /// and `then` is `None`, the memo is passed to the sender's method for incoming payments.
     pub memo: Vec<u8>,
     /// The method that takes the reply, and the CBOR array of its further arguments.
     pub then: Option<(u32, Vec<u8>)>,
     /// The reply, once it has arrived.
     pub reply: Option<Credit>,
-    /// If its method has failed: that method, the ordinal of its first run, and the word for the
-    /// failure.
+    /// If the reply's method has failed, this holds that method, the ordinal of its first run, and
+    /// the kind of the failure.
     pub failed: Option<(u32, u64, String)>,
 }
 
@@ -60,14 +62,16 @@ pub(super) fn all<'a>(
     })
 }
 
-/// The message that waits for this reply.
+/// Returns the pending message that `reply` answers, if that message is still waiting for its
+/// reply.
 pub(super) fn answered_by(states: &States, reply: &Credit) -> Option<Pending> {
     let found = get(states, &reply.payee, reply.seq)
         .filter(|found| found.reply.is_none() && found.to == reply.payer);
     found.filter(|_| reply.payment == PaymentId::of_message(&reply.payee, reply.seq).reply())
 }
 
-/// What such a row costs its sender. That does not change when the reply arrives or fails.
+/// Returns what a pending message's row costs its sender. The cost does not change when the reply
+/// arrives or fails.
 pub(super) fn charge(full: &[u8], value: &[u8]) -> Option<Charge> {
     let object = Address(*full.get(32..)?.strip_prefix(b"m")?.first_chunk()?);
     let Pending { memo, then, .. } = decode(value)?;

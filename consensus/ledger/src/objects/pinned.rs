@@ -1,18 +1,19 @@
-//! The rows of a held cut in the order of the object trie, so that a chunk of the trie can travel
-//! with its rows.
+//! The object rows of a cut that is being served for state sync, indexed in the order of the object
+//! trie. This lets each chunk of the trie be sent together with its rows.
 //!
-//! The trie has only hashes, and the map of rows is ordered by key. An index from one to the other
-//! would cost every replica 100 bytes a row all the time, so it is built when a cut is held.
+//! The trie has only hashes, and the map of rows is ordered by key. A permanent index from one to
+//! the other would cost every replica 100 bytes per row, so the index is built only for a cut that
+//! is served.
 
 use super::state::{StateEntry, States, row_key};
 use smt_trie::Key;
 use std::sync::{Arc, LazyLock};
 
-/// The rows of one cut. They share their bytes with the running state until that replaces them.
-/// Copies share everything.
+/// The rows of one cut. They share memory with the running state until it replaces them. Clones
+/// share both the rows and the index.
 #[derive(Clone, Debug)]
 pub(crate) struct Pinned {
-    /// The version of the object trie that commits to them.
+    /// The version of the object trie that commits to these rows.
     pub(super) version: u64,
     index: Arc<LazyLock<Index, Box<dyn FnOnce() -> Index + Send>>>,
 }
@@ -20,7 +21,7 @@ pub(crate) struct Pinned {
 #[derive(Debug)]
 struct Index {
     states: States,
-    /// Each row's key in the trie and in the map; ascending.
+    /// Each row's key in the trie and its key in the map, sorted by the former.
     keys: Vec<(Key, Box<[u8]>)>,
     bytes: usize,
 }
@@ -38,7 +39,8 @@ impl Index {
 }
 
 impl Pinned {
-    /// Costs nothing. The first use builds the index, in about half a microsecond a row.
+    /// Pins `states` without doing any work. The index is built on first use, which takes about
+    /// half a microsecond per row.
     pub(super) fn new(version: u64, states: States) -> Pinned {
         Pinned { version, index: Arc::new(LazyLock::new(Box::new(move || Index::new(states)))) }
     }
@@ -48,8 +50,8 @@ impl Pinned {
         self.index.bytes
     }
 
-    /// `count` rows from the leaf `first` on. `None` if they are several and have more than
-    /// `bytes_max` bytes.
+    /// Returns `count` rows in trie order, starting at the leaf `first`. Returns `None` if they
+    /// exceed `bytes_max` bytes, except that a single row is always returned.
     pub(crate) fn rows(
         &self,
         first: &Key,

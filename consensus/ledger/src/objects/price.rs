@@ -1,16 +1,20 @@
 //! The price of storage, and the memos of the payments that buy storage or gas.
+//!
+//! A memo names the size that the quota should have afterwards, not the number of units to add. So
+//! if the same purchase is paid twice, the second payment buys nothing and is returned.
 
 use smt_types::address::Hrp;
 use smt_types::{Address, Amount, Prices};
 
-/// How often the price doubles until a shard is full.
+/// The number of price steps between an empty and a full shard. The price doubles at each step.
 const STEPS: u64 = 16;
 
 /// Most units that a memo can name: it has room for five digits.
 pub const MAX_MEMO_UNITS: u32 = 99_999;
 
-/// How many of `wanted` units `amount` buys in a shard where `in_use` are taken, and what they
-/// cost. Unit number n of a shard costs `unit_price << (16 × n / units_max)`.
+/// Returns how many of the `wanted` units `amount` can buy, and their cost, in a shard that has
+/// already sold `in_use` units. Unit number n of a shard costs
+/// `unit_price << (16 × n / units_max)`.
 pub(super) fn purchase(
     prices: &Prices,
     in_use: u32,
@@ -31,8 +35,8 @@ pub(super) fn purchase(
     Some((count, amount.checked_sub(Amount(left))?))
 }
 
-/// The deposit for `count` more units in a shard where `in_use` are taken. `None` if the shard has
-/// fewer left, or if no amount is that large.
+/// Returns the deposit for `count` more units in a shard that has already sold `in_use`. Returns
+/// `None` if the shard has too few left, or if the deposit would overflow an amount.
 #[must_use]
 pub fn price_of(prices: &Prices, in_use: u32, count: u32) -> Option<Amount> {
     purchase(prices, in_use, count, Amount(u64::MAX))
@@ -40,11 +44,12 @@ pub fn price_of(prices: &Prices, in_use: u32, count: u32) -> Option<Amount> {
         .map(|(_, cost)| cost)
 }
 
-/// The memo of a payment to the registry that buys storage for `holder`: until its quota has
-/// `units`, or else for the whole amount.
+/// Returns the memo of a payment to the registry that buys storage for `holder`. The payment buys
+/// until the quota reaches `units`, or spends its whole amount if `units` is `None`.
 ///
-/// It is the address without its prefix, with which it might not fit, and then a space and the
-/// units. The checksum stays, so a mistyped memo buys nothing.
+/// The memo is the address, followed by a space and the units. The address's prefix is dropped,
+/// because the memo might otherwise be too long. The checksum stays, so a mistyped memo buys
+/// nothing.
 #[must_use]
 pub fn funding_memo(holder: &Address, units: Option<u32>) -> String {
     let text = holder.to_bech32(Hrp::Main);
@@ -61,13 +66,16 @@ pub fn gas_memo(holder: &Address) -> String {
 /// What a payment to the registry buys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Goods {
-    /// Storage, until the quota has so many units.
+    /// Storage, up to a quota of this many units, or for the whole amount if `None`.
     Storage(Option<u32>),
     Gas,
 }
 
-/// Reads either memo. The checksum may be that of any prefix. The memos `storage` and `gas` buy for
-/// the payer, which spares a program from writing its own address.
+/// Parses a memo that buys storage or gas, and returns the holder and what is bought for it.
+///
+/// The memo's address lacks its network prefix, so its checksum is accepted if it matches any known
+/// prefix. The plain memos `storage` and `gas` buy for the payer, so that a program need not format
+/// its own address.
 pub(super) fn read_memo(memo: &str, payer: Address) -> Option<(Address, Goods)> {
     let (address, goods) = match memo.split_once(' ') {
         Some((address, "gas")) => (address, Goods::Gas),

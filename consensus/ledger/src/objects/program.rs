@@ -5,19 +5,22 @@ use super::call::{CALL_FUEL, Call, Called, MAX_FUEL};
 use super::description::UPGRADE;
 use smt_types::operation::{Cause, Outcome};
 
-/// A program. Modules run in an engine behind this trait; built-in programs are Rust.
+/// A program, which is either a WebAssembly module running in an engine, or a built-in one written
+/// in Rust.
 pub trait Program: Send + Sync {
     /// Calls a method.
     ///
     /// # Errors
-    /// [`Failure`](smt_types::operation::Failure): then all that the call has changed is as it was.
+    /// Returns a [`Failure`](smt_types::operation::Failure), in which case all changes of the call
+    /// are discarded.
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome;
 
-    /// What it offers: see [`Description`](super::Description).
+    /// Returns the JSON text of the program's [`Description`](super::Description).
     fn description(&self) -> &str;
 
-    /// Whether operations, messages and other objects may call a method. Only the ledger calls
-    /// `init`, the upgrade, the receiver and the methods for replies.
+    /// Returns whether operations, messages and other objects may call a method. They may not call
+    /// `init`, the upgrade method, or the methods that handle payments and replies. Only the ledger
+    /// calls those.
     fn offers(&self, method: u32) -> bool {
         method != UPGRADE
     }
@@ -32,7 +35,7 @@ pub trait Program: Send + Sync {
         None
     }
 
-    /// Most fuel that a call of it may have.
+    /// Returns the most fuel that a call of this program may have.
     fn fuel_max(&self) -> u64 {
         MAX_FUEL
     }

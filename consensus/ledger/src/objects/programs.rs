@@ -8,17 +8,17 @@ use smt_types::operation::Failure;
 use smt_types::{Digest, Rules};
 use std::sync::Arc;
 
-/// Fuel of publishing a module, and for each of its bytes. It covers compiling twice: for the
-/// check, and when the program enters the state.
+/// The base fuel of publishing a module, and the fuel for each of its bytes. They cover compiling
+/// the module twice: once to check it, and once when the program enters the state.
 const PUBLISH_FUEL: u64 = 1_600_000;
 const PUBLISH_BYTE_FUEL: u64 = 100;
 
-/// Compiled modules by hash. Like the state that it belongs to, a copy costs nothing and stays as
-/// it is. A module is freed with the last copy that has it.
+/// The compiled modules by hash. A clone is cheap and is not affected by later changes. A module is
+/// freed when the last clone that has it is dropped.
 #[derive(Clone, Debug)]
 pub(crate) struct Programs {
-    /// A later release can accept more modules under higher rules. So far all rules accept the
-    /// same.
+    /// The network's rules. All current rules accept the same modules, but a later release may
+    /// accept more under higher rules.
     pub(super) rules: Rules,
     compiled: OrdMap<Digest, Arc<Module>>,
 }
@@ -32,12 +32,12 @@ impl Programs {
         self.compiled.get(program).cloned()
     }
 
-    /// Takes the fuel of publishing a module, and checks that it compiles and starts. Nothing is
-    /// kept, because the call can still fail.
+    /// Charges the fuel of publishing a module, and checks that it compiles and starts. The
+    /// compiled module is discarded, because the call can still fail.
     ///
     /// # Errors
-    /// Out of fuel, or `bad_module`. The engine's own explanation goes into the call's log, to
-    /// which no cut commits.
+    /// Fails if the fuel runs out, or with `bad_module`. The engine's own explanation goes into the
+    /// call's log, to which no cut commits.
     pub(super) fn check(&self, call: &mut Call, bytes: &[u8]) -> Result<(), Failure> {
         let length = u64::try_from(bytes.len()).unwrap_or(u64::MAX);
         call.spend(

@@ -1,10 +1,15 @@
 //! Poseidon and the verification of Groth16 proofs, for programs.
 //!
-//! Both take their fuel before they work, and refuse numbers that are not below the modulus.
-//! Otherwise one nullifier would have several forms, and a program would accept each of them once.
+//! Both charge their fuel before they do any work. Both refuse numbers that are not below the
+//! field's modulus. Otherwise, a nullifier (the value that marks a private note as spent) would
+//! have several encodings, and a program would let the note be spent once with each.
+//!
+//! The fuel for a verification always includes checking the verifying key. Caching keys could not
+//! lower that price, because an attacker could use a new key each time. Public inputs are priced by
+//! their set bits, because each set bit takes one addition of curve points.
 
-// The SDK is copied into developers' projects, so the file that both need lies there. A change of
-// it changes the network's rules.
+// The ledger and the SDK share this file. It lives in the SDK, because the SDK is copied into
+// developers' projects. Changing it changes the network's rules.
 #[path = "../../../../sdk/object/src/zk/groth16.rs"]
 #[allow(dead_code, unreachable_pub, reason = "the SDK exports it")]
 #[expect(clippy::arithmetic_side_effects, reason = "group operations do not overflow")]
@@ -19,7 +24,8 @@ use smt_types::crypto::poseidon::{Field, MAX_INPUTS, poseidon_slice};
 use smt_types::operation::Failure;
 use std::cell::Cell;
 
-/// Fuel of a Poseidon hash for each element of its state, which has one more than there are inputs.
+/// The fuel of a Poseidon hash for each element of its state. The state has one element more than
+/// there are inputs.
 pub(super) const POSEIDON_FUEL: u64 = 6_000;
 
 /// Fuel of a verification, of each public input, and of each bit that is set in an input.
@@ -28,8 +34,8 @@ pub(super) const INPUT_FUEL: u64 = 1_000;
 pub(super) const INPUT_BIT_FUEL: u64 = 200;
 
 thread_local! {
-    /// The last valid key, with its bytes. It changes neither a verdict nor the fuel, which pays
-    /// for a new key in every call.
+    /// A cache of the last valid verifying key, with its bytes. It affects neither verdicts nor
+    /// fuel, because every call pays for preparing the key anew.
     static LAST_KEY: Cell<Option<(Vec<u8>, PreparedKey)>> = const { Cell::new(None) };
 }
 

@@ -1,8 +1,12 @@
-//! Who pays for the storage of a program.
+//! Decides who pays for the storage of a program.
 //!
-//! Its publisher does, and that covers the publisher's own objects. Every other object pays for the
-//! whole program again, from its own quota. So a publisher can always withdraw. The program then
-//! has no publisher, and stays until its last object has gone (`charges.rs`).
+//! The *publisher*, the key that has uploaded a program, pays for it. That also covers the
+//! publisher's own objects. Every other object that uses the program pays for all of it again, from
+//! its own quota.
+//!
+//! So a publisher can always stop paying once its own objects are gone, even if other people still
+//! use the program. The program then has no publisher, and stays until its last object is gone
+//! (`charges.rs`).
 
 use super::call::Call;
 use super::failure::refuse;
@@ -13,13 +17,13 @@ use smt_types::operation::Failure;
 use smt_types::{Address, Canonical, Digest};
 
 impl Call {
-    /// In a call of the registry: the record of a program, if it is published.
+    /// Reads the record of a program, if it is published. `self` must be a call of the registry.
     pub(super) fn published(&mut self, program: &Digest) -> Result<Option<Published>, Failure> {
         Ok(self.read(&program_key(program))?.and_then(|bytes| decode(&bytes)))
     }
 
-    /// The bytes that a program takes of an object's quota: none if the key `covered_by` has
-    /// published it.
+    /// Returns the bytes that a program takes from an object's quota. This is 0 if `covered_by` is
+    /// the program's publisher.
     pub(super) fn program_bytes(
         &mut self,
         program: &Digest,
@@ -35,8 +39,8 @@ impl Call {
         })
     }
 
-    /// Moves a program into the quota of another publisher, or with the address of zeros into
-    /// nobody's.
+    /// Moves a program into the quota of the new publisher `uploader`. The all-zero address leaves
+    /// the program without a publisher.
     pub(super) fn change_publisher(
         &mut self,
         program: &Digest,
@@ -59,7 +63,7 @@ impl Call {
         if let Some(published) =
             self.published(program)?.filter(|published| published.uploader == caller)
         {
-            match self.tallied(&users_key(program))? {
+            match self.read_accounting_row(&users_key(program))? {
                 Users { covered: 0, paying: 0 } => self.write(&program_key(program), None)?,
                 Users { covered: 0, .. } => {
                     self.change_publisher(program, published, Address::default())?

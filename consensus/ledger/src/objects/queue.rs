@@ -1,17 +1,24 @@
-//! Each object's balance, and its queue of pending calls.
+//! Each object's balance, and its queue of waiting calls.
 //!
-//! A cut files the messages and replies that it brings for objects as *arrivals*. A `Deliver` item
-//! moves them into the *queue* of their object, where its scheduled calls are too. A `Due` item
-//! takes the first call of a queue. Objects take turns, so none waits for the whole queue of
-//! another.
+//! An object's *queue* holds its scheduled calls, and the messages and replies that it has
+//! received. A cut first stores incoming messages and replies as *arrivals*. A `Deliver` item in
+//! the log then moves them into the queues, and a `Due` item runs the first call of a queue.
+//! Objects take *turns*, so no object waits for another's whole queue.
 //!
-//! With prices, a scheduled call also waits until it can be paid for. So that it holds up nothing
-//! that can, a queue has four *tracks*: one for messages and replies, and one for the calls that
-//! were scheduled on behalf of each [`Role`]. The first call of a queue is the one among the heads
-//! of its tracks that is ready soonest.
+//! # Waiting for gas
+//! On a network with prices, a scheduled call also waits until it can be paid for. The payer is the
+//! object's *sponsor*, which is the object itself or one that created it. How much the sponsor pays
+//! depends on the [`Role`] of the address on whose behalf the call was scheduled.
 //!
-//! All of it is part of the objects' states, under the address of zeros, which no object has.
-//! Numbers in keys are big endian, times microseconds.
+//! A call that waits for gas must not block other calls. So a queue has four *tracks*: one for
+//! messages and replies, and one for each role. The first call of a queue is whichever head of a
+//! track is ready soonest. An object *sleeps* while some of its calls wait for its sponsor to get
+//! more gas.
+//!
+//! # Rows
+//! All of this is stored with the objects' states, under the all-zero address, which no object has.
+//! Each key is the concatenation of the listed parts. Numbers in keys are big endian, and times are
+//! in microseconds.
 //!
 //! | key | value |
 //! | --- | --- |
@@ -22,12 +29,12 @@
 //! | `j` | the time at which the old network stopped, until the first entry after a restart |
 //! | `m`, object, number | [`Pending`] |
 //! | `n` | the time of the newest entry |
-//! | `o`, object | [`Turn`], if its queue has a call |
+//! | `o`, object | [`Turn`], if the object's queue has a call |
 //! | `q`, object, track, time, call | [`Queued`] |
 //! | `s`, object, call | [`Place`] of a scheduled call |
-//! | `t`, time, object | the time, the object and its first call: the turns in their order |
-//! | `w`, time, object, call | the same three: the messages in all queues, oldest first |
-//! | `z`, sponsor, object | the object: those with scheduled calls that wait for a refill |
+//! | `t`, time, object | the time, the object and its first call; this indexes all turns by time |
+//! | `w`, time, object, call | the time, the object and the call; this indexes all queued messages by age |
+//! | `z`, sponsor, object | the object; this indexes the sleeping objects by sponsor |
 
 use super::gas::Purse;
 use super::pending::{self, Pending};
@@ -42,41 +49,44 @@ use smt_types::log::Item;
 use smt_types::operation::Failure;
 use smt_types::{Address, Amount, Canonical, Epoch, Seq};
 
-/// The key of the log's time under the address of zeros. No later entry has an earlier time. The
-/// value is a `u64` of microseconds.
+/// The key under the all-zero address that holds the log's time, as a `u64` of microseconds. This
+/// time never decreases.
 pub const TIME_KEY: u8 = b'n';
 
 /// Most arrivals that one `Deliver` item moves, and most messages that it lets expire.
 const DELIVER_MAX: usize = 512;
 
-/// A message that has not run so long after its cut expires, microseconds. Replies wait for any
-/// time.
+/// How long after its cut a message expires if it has not run, in microseconds. Replies never
+/// expire.
 const WAIT_US: u64 = 60_000_000;
 
-/// How much older than the first entry after a restart the inherited messages are taken to be, in
-/// microseconds.
+/// How far the messages inherited from a stopped network are backdated, in microseconds. At the
+/// first log entry after the restart, they count as this old.
 const HEAD_START_US: u64 = WAIT_US / 3;
 
-/// Longest pause of a repeated call that keeps failing, unless its period is longer.
+/// The longest back-off of a periodic call that keeps failing, in microseconds. A call with a
+/// longer period just keeps that period.
 pub(super) const BACK_OFF_US_MAX: u64 = 60_000_000;
 
-/// What the ledger counts for an object.
+/// An object's balance, and the counters that the ledger keeps for it.
 #[derive(Clone, Copy, Debug, Default, BorshSerialize, BorshDeserialize)]
 pub(super) struct Counters {
-    /// What its program has received and not spent. Its account holds at least as much.
+    /// The money that the object's program has received and not spent. The object's account holds
+    /// at least as much.
     pub(super) balance: Amount,
-    /// Payments and messages that it has sent.
+    /// The number of payments and messages that the object has sent.
     pub(super) sent: u64,
-    /// Calls that have entered its queue, and objects that it has created.
+    /// The number of calls that have entered the object's queue, plus the objects that it has
+    /// created.
     calls: u64,
-    /// Scheduled calls that are in its queue.
+    /// The number of scheduled calls in the object's queue.
     pub(super) scheduled: u32,
-    /// Its own messages whose replies have not run.
+    /// The number of the object's messages whose replies have not run.
     pub(super) pending: u32,
 }
 
 impl Counters {
-    /// The number for a new payment or message, from 0.
+    /// Allocates the number of a new payment or message. Numbers start at 0.
     pub(super) fn next_message(&mut self) -> Seq {
         let next = self.sent.saturating_add(1);
         Seq(std::mem::replace(&mut self.sent, next))
@@ -87,7 +97,7 @@ impl Counters {
         self.balance = self.balance.checked_add(amount).expect("the object's account holds both");
     }
 
-    /// The number for a new call, from 1.
+    /// Allocates the number of a new call. Numbers start at 1.
     pub(super) fn next_call(&mut self) -> u64 {
         self.calls = self.calls.saturating_add(1);
         self.calls
@@ -99,9 +109,9 @@ impl Counters {
 pub(super) struct Head {
     pub(super) time_us: u64,
     pub(super) call: u64,
-    /// 0 for what needs no gas to run.
+    /// The call's track. Track 0 has the calls that never wait for gas.
     pub(super) track: u8,
-    /// On whose behalf it was scheduled.
+    /// The address on whose behalf the call was scheduled.
     pub(super) behalf: Address,
 }
 
@@ -132,17 +142,17 @@ struct Place {
     method: u32,
 }
 
-/// When an object's queue goes on.
+/// The time of an object's next turn, and whether it sleeps.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(super) struct Turn {
     /// The time of the turn, and the call that runs then.
     pub(super) next: Option<(u64, Head)>,
-    /// The sponsor for whose refill some of its calls wait.
+    /// The sponsor whose refill some of the object's calls are waiting for, if any.
     pub(super) sleeps_under: Option<Address>,
 }
 
 impl Queued {
-    /// A message or reply.
+    /// Creates the queued call for a message or reply.
     pub(super) fn arrival(time_us: u64, call: u64, source: Source) -> Queued {
         Queued { head: Head { time_us, call, ..Head::default() }, source }
     }
@@ -151,14 +161,15 @@ impl Queued {
         queued_key(object, self.head.track, self.head.time_us, self.head.call)
     }
 
-    /// Its row in the index of scheduled calls, if it is one.
+    /// Returns the call's row in the index of scheduled calls, or `None` for a message or reply.
     fn place(&self) -> Option<Place> {
         let Source::Schedule { method, .. } = self.source else { return None };
         Some(Place { time_us: self.head.time_us, track: self.head.track, method })
     }
 
-    /// What its rows cost the object. A message takes one of the shard's places instead, and a
-    /// reply the room that its message has reserved.
+    /// Returns the bytes that this call takes from the object's quota. Only scheduled calls take
+    /// any. A message counts against the shard's limit on waiting messages instead, and a reply
+    /// uses the space that its message has reserved.
     pub(super) fn cost(&self, object: &Address) -> u64 {
         let Some(place) = self.place() else { return 0 };
         let index = row_cost(scheduled_key(object, self.head.call).len(), place.to_bytes().len());
@@ -166,8 +177,8 @@ impl Queued {
     }
 }
 
-/// Who pays for a row under the address of zeros: an object, for its scheduled calls and its
-/// pending messages.
+/// Returns who pays for a row under the all-zero address, and how much. An object pays for its
+/// scheduled calls and its pending messages, and all other such rows are free.
 pub(super) fn charge(full: &[u8], value: &[u8]) -> Option<Charge> {
     let Some(rest) = full.get(32..)?.strip_prefix(b"q") else {
         return pending::charge(full, value);
@@ -184,37 +195,37 @@ pub(super) enum Source {
     Message(Credit),
     /// The reply to the object's message with this number has arrived.
     Reply(Seq),
-    /// The object has scheduled it. `every_us`: 0 if it runs once. `failures`: how often it has
-    /// failed in a row.
+    /// The object has scheduled the call. `every_us` is its period, or 0 if it runs once.
+    /// `failures` counts its consecutive failures.
     Schedule { method: u32, arguments: Vec<u8>, every_us: u64, failures: u32 },
 }
 
 /// What a program wants done to its queue, if its operation succeeds.
 #[derive(Clone, Debug)]
 pub(super) enum Request {
-    /// Adds a scheduled call, or a reply that is there at once.
+    /// Adds a scheduled call, or a reply that is available immediately.
     Schedule(Box<Queued>),
     Cancel(u64),
-    /// The object gets a new program, so its failing call need not wait any longer.
+    /// Ends the back-off of the object's failing call, because the object is getting a new program.
     Retry,
-    /// The object has got so much gas, or other rates. Scheduled calls that could not be paid for
-    /// may go on.
+    /// Wakes scheduled calls that could not be paid for, because the object has received this much
+    /// gas or its rates have changed.
     Wake(u64),
 }
 
-/// The scheduled call of an object that has failed last. It is forgotten when a scheduled call of
+/// An object's most recently failed scheduled call. The record is deleted when a scheduled call of
 /// the same method succeeds.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Failing {
     /// The number that `schedule` has returned.
     pub call: u64,
-    /// Its method.
+    /// The id of the call's method.
     pub method: u32,
-    /// How often it has failed in a row.
+    /// The number of consecutive runs that have failed.
     pub failures: u32,
-    /// The ordinal of its last run.
+    /// The ordinal of the call's last run.
     pub ordinal: u64,
-    /// Why that has failed.
+    /// The failure of the last run.
     pub failure: Failure,
 }
 
@@ -251,8 +262,11 @@ struct Arrival {
     credit: Credit,
 }
 
-/// The rows for what a cut brings. No entry sees them before one delivers this epoch, so it does
-/// not matter how far the log has run by now.
+/// Returns the rows that store a cut's messages and replies as arrivals.
+///
+/// Replicas add these rows when they execute the cut, and may have run the log up to different
+/// entries by then. That is safe, because no log entry sees the rows until a `Deliver` item names
+/// this epoch.
 pub(crate) fn arrivals(epoch: Epoch, time_us: u64, credits: &[Credit]) -> Changes {
     let row = |(credit, number): (&Credit, u64)| {
         let arrival = Arrival { epoch, number, time_us, credit: credit.clone() };
@@ -265,8 +279,8 @@ pub(super) fn paused_key() -> Bytes {
     ledger_key(b'j', &[])
 }
 
-/// The time at which the shard's predecessor stopped. It is `None` from the first entry of the log
-/// on.
+/// Returns the time at which the network stopped before a restart. It is `None` once the first log
+/// entry after the restart has run.
 pub(super) fn paused_us(states: &States) -> Option<u64> {
     decode(states.get(&paused_key())?)
 }
@@ -300,7 +314,7 @@ pub(super) fn take_waiting(states: &mut States) -> Vec<Credit> {
     waiting
 }
 
-/// How many arrivals wait. Cost: reads their keys.
+/// Returns the number of arrivals that wait for delivery. Cost: it reads all their keys.
 pub(super) fn waiting(states: &States) -> usize {
     states.with_prefix(ledger_key(b'a', &[])).count()
 }
@@ -312,12 +326,13 @@ pub(super) fn receivers(states: &States) -> impl Iterator<Item = Address> {
     arrived.map(|arrival| arrival.credit.payee).chain(messages(states).map(|(_, object, _)| object))
 }
 
-/// The messages in all queues, oldest first: the time of each, its receiver, and its number there.
+/// Returns the messages in all queues, oldest first, each as its time, its receiver and its call
+/// number.
 pub(super) fn messages(states: &States) -> impl Iterator<Item = (u64, Address, u64)> {
     rows(states, ledger_key(b'w', &[]))
 }
 
-/// Those of them that have expired at `now_us`.
+/// Returns the queued messages that have expired at `now_us`, oldest first.
 fn expired(states: &States, now_us: u64) -> impl Iterator<Item = (u64, Address, u64)> {
     messages(states).take_while(move |(time_us, _, _)| time_us.saturating_add(WAIT_US) <= now_us)
 }
@@ -327,12 +342,13 @@ fn rows<T: Canonical>(states: &States, prefix: Bytes) -> impl Iterator<Item = T>
     states.with_prefix(prefix).filter_map(|(_, value)| decode(value))
 }
 
-/// The call with this head.
+/// Reads the whole queued call to which `head` belongs.
 pub(super) fn queued(states: &States, object: &Address, head: &Head) -> Option<Queued> {
     decode(states.get(&queued_key(object, head.track, head.time_us, head.call))?)
 }
 
-/// The calls of an object's queue in the order of their keys, from the beginning of a track on.
+/// Returns the heads of an object's queued calls in key order, starting at the beginning of `track`
+/// and continuing into later tracks.
 fn calls_from<'a>(
     states: &'a States,
     object: &Address,
@@ -363,25 +379,31 @@ pub(super) fn purse(
     (head.track > 0).then(|| Purse::of(registry, states, object, &head.behalf).for_follow_up())
 }
 
-/// From when on a call is due and can be paid for. `None` if it needs a refill.
+/// Returns the earliest time at which a call is both due and affordable, or `None` if it needs a
+/// refill of gas.
 pub(super) fn ready_us(
     registry: &Address,
     states: &States,
     object: &Address,
     head: &Head,
 ) -> Option<u64> {
-    // A call on behalf of somebody whose role has changed is due for moving to another track.
+    // A call is on the wrong track if the address on whose behalf it runs has changed its role.
+    // Treat such a call as ready even without gas, so that it gets a turn, in which it is moved to
+    // the right track.
     match purse(registry, states, object, head).filter(|purse| !is_misplaced(head, purse)) {
         Some(purse) => Some(purse.ready_us(states)?.max(head.time_us)),
         None => Some(head.time_us),
     }
 }
 
+/// Returns whether a call is on the wrong track, because the role of the address on whose behalf it
+/// runs has changed since it was queued.
 pub(super) fn is_misplaced(head: &Head, purse: &Purse) -> bool {
     head.track != track_of(purse.role)
 }
 
-/// The numbers of up to `limit` calls that will probably run in this order at `time_us`.
+/// Predicts which of an object's calls can run at `time_us`, and returns up to `limit` of their
+/// numbers in the likely order.
 pub(super) fn due(
     registry: &Address,
     states: &States,
@@ -392,7 +414,8 @@ pub(super) fn due(
     let mut due = Vec::new();
     for head in heads(states, object) {
         let Some(ready_us) = ready_us(registry, states, object, &head) else { continue };
-        // A track that has had to wait for its rate will have to again.
+        // If the head of a track had to wait for its gas rate, the next call will have to as well,
+        // so take only one.
         let count = if ready_us > head.time_us { 1 } else { limit };
         let track = calls_from(states, object, head.track)
             .take_while(|next| next.track == head.track)
@@ -419,8 +442,8 @@ pub(super) fn sleepers<'a>(
     rows(states, ledger_key(b'z', &[&sponsor.0]))
 }
 
-/// The scheduled calls in an object's queue, soonest first. It does not read the payments and
-/// messages between them, which strangers can add.
+/// Returns the scheduled calls in an object's queue, soonest first. It uses their index, and so
+/// does not read the queued payments and messages, which strangers can add.
 pub(super) fn scheduled(states: &States, object: &Address) -> impl Iterator<Item = Queued> {
     let rows = states.with_prefix(ledger_key(b's', &[&object.0]));
     let calls = rows.filter_map(|(key, place)| {
@@ -464,14 +487,16 @@ pub(super) fn budget(states: &States) -> Budget {
     states.get(&ledger_key(b'f', &[])).and_then(decode).unwrap_or_default()
 }
 
-/// The oldest delivery, then the first calls of up to `limit` objects whose turn has come at
+/// Returns the tasks that a sequencer should put into the log. The oldest pending delivery comes
+/// first. It is followed by the first calls of up to `limit` objects whose turn has come by
 /// `until_us`, in the order of their turns.
 pub(super) fn tasks(states: &States, until_us: u64, limit: usize) -> impl Iterator<Item = Task> {
     let deliver = |Arrival { epoch, time_us, .. }| Task { time_us, item: Item::Deliver { epoch } };
     let expire = |(time_us, _, _)| Task { time_us, item: Item::Deliver { epoch: Epoch(0) } };
     let delivery = rows(states, ledger_key(b'a', &[])).next().map(deliver);
     let delivery = delivery.or_else(|| expired(states, until_us).next().map(expire));
-    // After a restart, any entry sets the queues going again.
+    // After a restart, the queues stay paused until the first log entry runs. Offer an empty
+    // delivery as a task, so that the sequencer makes such an entry.
     let delivery = delivery.or_else(|| {
         paused_us(states).map(|_| Task { time_us: 0, item: Item::Deliver { epoch: Epoch(0) } })
     });
@@ -484,12 +509,12 @@ pub(super) fn tasks(states: &States, until_us: u64, limit: usize) -> impl Iterat
     )
 }
 
-/// Changes the rows while an entry runs.
+/// Mutable access to the queues while a log entry runs.
 pub(super) struct Queues<'a> {
     pub(super) registry: Address,
     pub(super) has_prices: bool,
     pub(super) states: &'a mut States,
-    /// Gets the keys that change.
+    /// Collects the keys that are changed.
     pub(super) changed: &'a mut Vec<Bytes>,
 }
 
@@ -522,8 +547,9 @@ impl Queues<'_> {
         time_us(self.states)
     }
 
-    /// An entry with this stamp begins. Returns its time, which never goes back: a false stamp must
-    /// not undo a deadline.
+    /// Begins a log entry with the timestamp `stamp_us`, and returns the entry's time. This is
+    /// never earlier than the previous entry's time. Otherwise, a false timestamp could make
+    /// something valid again after its deadline has passed.
     pub(super) fn begin(&mut self, stamp_us: u64) -> u64 {
         let now = self.now().max(stamp_us);
         self.put(ledger_key(TIME_KEY, &[]), &now);
@@ -537,8 +563,8 @@ impl Queues<'_> {
     /// call keeps the delay that it had left.
     fn resume(&mut self, paused_us: u64, now: u64) {
         self.remove(paused_key());
-        // Queues are ordered by time, and these messages have to run before those of any cut that
-        // precedes this entry.
+        // Backdate the inherited messages. Queues are ordered by time, and these messages must run
+        // before those of any cut that the new network made before this entry.
         let time_us = now.saturating_sub(HEAD_START_US);
         let inherited: Vec<Arrival> =
             rows(self.states, ledger_key(b'a', &[&0u64.to_be_bytes()])).collect();
@@ -552,10 +578,10 @@ impl Queues<'_> {
             self.push(object, queued);
         }
         scheduled.dedup_by_key(|(object, _)| *object);
-        scheduled.iter().for_each(|(object, _)| self.keep_turn(object));
+        scheduled.iter().for_each(|(object, _)| self.refresh_turn(object));
     }
 
-    /// An entry ends, and leaves the buckets so.
+    /// Ends a log entry by storing the levels of the shard's token buckets.
     pub(super) fn end(&mut self, budget: &Budget) {
         self.put(ledger_key(b'f', &[]), budget);
     }
@@ -584,11 +610,12 @@ impl Queues<'_> {
         arrivals.into_iter().map(take).collect()
     }
 
-    /// Adds an arrival to an object's queue. It keeps the time of its cut, and so its order.
+    /// Adds an arrival to an object's queue. The arrival keeps the time of its cut, which preserves
+    /// the order of messages.
     pub(super) fn enqueue(&mut self, object: &Address, time_us: u64, source: Source) {
         let call = self.count(object, Counters::next_call);
         self.push(object, &Queued::arrival(time_us, call, source));
-        self.keep_turn(object);
+        self.refresh_turn(object);
     }
 
     /// Removes the oldest messages that have expired, wherever they are in their queues.
@@ -597,7 +624,7 @@ impl Queues<'_> {
         let take = |(time_us, object, call)| {
             let queued: Queued = self.get(&queued_key(&object, 0, time_us, call))?;
             self.unqueue(&object, &queued);
-            self.keep_turn(&object);
+            self.refresh_turn(&object);
             if let Source::Message(message) = queued.source { Some(message) } else { None }
         };
         expired.into_iter().filter_map(take).collect()
@@ -614,10 +641,10 @@ impl Queues<'_> {
         self.count(object, |counters| counters.pending = counters.pending.saturating_sub(1));
     }
 
-    /// Does what a program has asked for.
-    pub(super) fn grant(&mut self, object: &Address, request: &Request) {
+    /// Carries out a request that a successful call has made.
+    pub(super) fn apply_request(&mut self, object: &Address, request: &Request) {
         match request {
-            Request::Schedule(queued) => self.file(object, Queued::clone(queued)),
+            Request::Schedule(queued) => self.add_to_track(object, Queued::clone(queued)),
             Request::Wake(_) => {}
             Request::Cancel(call) => self.cancel(object, *call),
             Request::Retry => {
@@ -626,16 +653,18 @@ impl Queues<'_> {
                 }
             }
         }
-        self.keep_turn(object);
+        self.refresh_turn(object);
     }
 
-    /// Adds a call to the track of whoever it is for.
-    fn file(&mut self, object: &Address, mut queued: Queued) {
+    /// Adds a call to a queue. With prices, a scheduled call goes on the track for the role of the
+    /// address on whose behalf it runs.
+    fn add_to_track(&mut self, object: &Address, mut queued: Queued) {
         if self.has_prices && queued.place().is_some() {
             let Purse { holder, role, .. } =
                 Purse::of(&self.registry, self.states, object, &queued.head.behalf);
-            // What an owner has scheduled remains the object's own work after it is sealed or
-            // handed over.
+            // If the owner has caused the call, record it as made on behalf of the object that
+            // holds the gas. The call then keeps the owner's role even if the object is later
+            // sealed or gets a new owner.
             let behalf = if role == Role::Owner { holder } else { queued.head.behalf };
             queued.head = Head { track: track_of(role), behalf, ..queued.head };
         }
@@ -643,10 +672,10 @@ impl Queues<'_> {
     }
 
     /// Moves a scheduled call to the track on which it belongs now.
-    pub(super) fn refile(&mut self, object: &Address, queued: Queued) {
+    pub(super) fn move_to_track(&mut self, object: &Address, queued: Queued) {
         self.unqueue(object, &queued);
-        self.file(object, queued);
-        self.keep_turn(object);
+        self.add_to_track(object, queued);
+        self.refresh_turn(object);
     }
 
     fn push(&mut self, object: &Address, queued: &Queued) {
@@ -664,7 +693,7 @@ impl Queues<'_> {
         self.remove(waiting_key(object, queued.head.time_us, queued.head.call));
     }
 
-    /// Removes a scheduled call. Messages and replies cannot be removed so.
+    /// Removes a scheduled call. This cannot remove a message or a reply.
     fn cancel(&mut self, object: &Address, call: u64) {
         let Some(row) = scheduled_row(self.states, object, call) else { return };
         self.remove(scheduled_key(object, call));
@@ -672,8 +701,8 @@ impl Queues<'_> {
         self.count(object, |counters| counters.scheduled = counters.scheduled.saturating_sub(1));
     }
 
-    /// Takes the first call of a queue, which is about to run. One that repeats comes back at its
-    /// next time after now: missed times are skipped.
+    /// Removes the first call of a queue, which is about to run. A periodic call is queued again
+    /// for its next time after now, so missed runs are skipped.
     pub(super) fn pop(&mut self, object: &Address, first: &Queued) {
         let now = self.now();
         self.unqueue(object, first);
@@ -695,14 +724,14 @@ impl Queues<'_> {
         self.set_turn(object, now);
     }
 
-    /// A scheduled call has failed.
+    /// Records that a scheduled call has failed, and backs it off if it is periodic.
     pub(super) fn failed(&mut self, object: &Address, failing: &Failing) {
         self.put(failing_key(object), failing);
         self.back_off(object, failing.call, failing.failures);
     }
 
-    /// A scheduled call of this method has succeeded. `recovered`: its number, if it had failed the
-    /// time before.
+    /// Records that a scheduled call of `method` has succeeded. `recovered` is the call's number if
+    /// its previous run had failed, in which case its back-off ends.
     pub(super) fn succeeded(&mut self, object: &Address, method: u32, recovered: Option<u64>) {
         if let Some(call) = recovered {
             self.back_off(object, call, 0);
@@ -713,8 +742,9 @@ impl Queues<'_> {
         }
     }
 
-    /// Moves a repeated call that has failed `count` times in a row. Each failure after the first
-    /// doubles its pause. It moves by whole periods, so a call for each full minute stays one.
+    /// Reschedules a periodic call that has failed `count` times in a row. Each failure after the
+    /// first doubles the pause. The call is delayed by whole periods, so a call that runs at the
+    /// start of each minute still runs at the start of a minute.
     fn back_off(&mut self, object: &Address, call: u64, count: u32) -> Option<()> {
         let old = scheduled_row(self.states, object, call)?;
         let mut queued: Queued = self.get(&old)?;
@@ -734,7 +764,7 @@ impl Queues<'_> {
             (count, now.saturating_add(next_us).saturating_add(skipped_us));
         self.remove(old);
         self.push(object, &queued);
-        self.keep_turn(object);
+        self.refresh_turn(object);
         Some(())
     }
 
@@ -744,25 +774,29 @@ impl Queues<'_> {
         let calls: Vec<u64> =
             rows.filter_map(|(key, _)| key.last_chunk().copied().map(u64::from_be_bytes)).collect();
         calls.iter().for_each(|call| self.cancel(object, *call));
-        self.keep_turn(object);
+        self.refresh_turn(object);
         u64::try_from(calls.len()).unwrap_or(u64::MAX)
     }
 
-    /// An object's queue or its gas has changed. If it was waiting for its turn, it does not lose
-    /// its rank.
-    pub(super) fn keep_turn(&mut self, object: &Address) {
+    /// Recomputes an object's turn after its queue or its gas has changed. An object that was
+    /// already waiting for its turn keeps its place in line.
+    pub(super) fn refresh_turn(&mut self, object: &Address) {
         let time_us = turn(self.states, object).next.map_or(u64::MAX, |(time_us, _)| time_us);
         self.set_turn(object, time_us.min(self.now()));
     }
 
-    /// An object's turn comes when its first call is ready, and not before `earliest_us`.
+    /// Sets an object's turn to the time at which its first call is ready, but no earlier than
+    /// `earliest_us`.
     pub(super) fn set_turn(&mut self, object: &Address, earliest_us: u64) {
         self.choose_turn(object, earliest_us, |_, ready_us| ready_us);
     }
 
-    /// An object's turn has come, but others have used the rate meanwhile. Nobody pays for such a
-    /// turn, and many objects may wait for one rate. So its calls now wait at least as long again
-    /// as they are late.
+    /// Postpones an object whose turn has come, but whose call cannot be paid for after all,
+    /// because other calls have used up its gas rate meanwhile.
+    ///
+    /// Such a wasted turn costs the shard work that nobody pays for, and many objects may be
+    /// waiting for the same rate. So the calls back off: each waits at least as long as it is
+    /// already overdue, up to `BACK_OFF_US_MAX`.
     pub(super) fn postpone(&mut self, object: &Address) {
         let now = self.now();
         let pause_us = |head: &Head| now.saturating_sub(head.time_us).min(BACK_OFF_US_MAX);
@@ -771,7 +805,8 @@ impl Queues<'_> {
         });
     }
 
-    /// Replaces an object's turn. `time_of` gets the head of each track, and when that is ready.
+    /// Recomputes an object's turn and updates the indexes. `time_of` receives the head of each
+    /// track and the time at which it is ready, and returns when it should run.
     fn choose_turn(
         &mut self,
         object: &Address,
@@ -781,8 +816,8 @@ impl Queues<'_> {
         let (old, mut new) = (turn(self.states, object), Turn::default());
         for head in heads(self.states, object) {
             let ready_us = ready_us(&self.registry, self.states, object, &head);
-            // A call that would wait very long for a rate also sleeps, so that a higher rate wakes
-            // it.
+            // If a call would have to wait very long for its gas rate, mark the object as sleeping
+            // too. It is then woken if the rate is raised.
             let is_stuck = |ready_us: u64| {
                 ready_us.saturating_sub(BACK_OFF_US_MAX) > head.time_us.max(self.now())
             };

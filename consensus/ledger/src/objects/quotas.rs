@@ -1,4 +1,7 @@
-//! Quotas as the rest of a node sees them, and the check that their books are right.
+//! Read access to storage quotas for the rest of the node, and the audit of their accounting.
+//!
+//! A *holder* is a key or an object. Its *quota* is the storage that was bought for it, and its
+//! *usage* is what its rows cost.
 
 use super::charges::charge;
 use super::gas::fraction_key;
@@ -19,22 +22,24 @@ impl LiveObjects {
         size::quota(&self.states, holder)
     }
 
-    /// What its rows cost.
+    /// Returns what a holder's rows cost.
     #[must_use]
     pub fn usage(&self, holder: &Address) -> Usage {
         size::usage(&self.states, holder)
     }
 
-    /// Most bytes that its rows may cost.
+    /// Returns the most bytes that a holder's rows may cost.
     #[must_use]
     pub fn capacity(&self, holder: &Address) -> u64 {
         self.storage().capacity(holder, self.quota(holder))
     }
 
-    /// The weight of an object or a key when the shard's capacity is shared. It is at least 1.
+    /// Returns the weight that determines an object's or a key's share of the shard's budget under
+    /// load. This is its units of storage, but at least 1.
     ///
-    /// All purchases wait in the registry's one queue, and each has cost a fee. So it weighs as
-    /// much as its space, and cheap payments cannot clog it in a busy shard.
+    /// The registry's weight is its own storage capacity, in units. It needs a large weight,
+    /// because all purchases of storage and gas wait in its single queue. With a small weight, an
+    /// attacker could clog that queue in a busy shard for the price of a few fees.
     #[must_use]
     pub fn units(&self, holder: &Address) -> u32 {
         if *holder == self.registry && self.limits.prices.is_some() {
@@ -61,15 +66,19 @@ impl LiveObjects {
         records::uploads(&self.registry, &self.states, uploader, limit)
     }
 
-    /// Counts all rows again. Each holder's usage must be the cost of its rows and fit its quota,
-    /// the units must add up and stay below the cap, the registry's balance must hold all deposits
-    /// and the price of all gas, and each object's account its balance. `account`: a balance at the
-    /// newest cut.
+    /// Recomputes the accounting from all rows, and checks that:
+    ///
+    /// - each holder's recorded usage equals the cost of its rows and fits its quota;
+    /// - the units of all quotas add up to the recorded total, which is within the cap;
+    /// - the registry's balance covers all deposits and the price of all gas;
+    /// - each object's account covers the balance that its program can spend.
+    ///
+    /// `account` returns the balance of an account at the newest cut.
     ///
     /// Cost: reads every row.
     ///
     /// # Errors
-    /// The first of these that does not hold.
+    /// Describes the first check that fails.
     pub fn audit(&self, account: impl Fn(&Address) -> Amount) -> Result<(), String> {
         let (storage, nothing) = (self.storage(), States::new());
         let (mut tally, mut users) = (Tally::default(), BTreeMap::<Digest, Users>::new());
@@ -129,7 +138,8 @@ impl LiveObjects {
             format!("quotas have {units} units, {in_use} are on record, and the cap is {cap}")
         })?;
         let held = queue::counters(&self.states, &self.registry).balance;
-        // Amounts are in fractions of a base unit here, so that nothing is rounded.
+        // Count in units of 1/`FEE_GAS` of a base unit here, so that the price of gas needs no
+        // rounding.
         let mut owed = deposits
             .saturating_mul(FEE_GAS.into())
             .saturating_add(size::value(self.states.get(&fraction_key())));

@@ -1,12 +1,16 @@
-//! The registry's state.
+//! The layout of the registry's state. The registry is the built-in object that publishes programs
+//! and creates objects.
+//!
+//! A row's *holder* is the key or object whose storage quota pays for it. A *full key* is a key
+//! with the address of its object in front.
 //!
 //! | key | value | holder |
 //! | --- | --- | --- |
 //! | `part`, uploader, program, number | a part of a module | the uploader |
 //! | `program`, program | [`Published`] | the uploader |
 //! | `object`, object | [`Instance`] | the object |
-//! | `upgrade`, object | nothing: the object's upgrade or removal is going on | the object |
-//! | `turn` | the object whose upgrade has gone on last | |
+//! | `upgrade`, object | empty; it marks an upgrade or removal in progress | the object |
+//! | `turn` | the object whose upgrade has most recently advanced | |
 
 use super::instance::Instance;
 use super::size::{Charge, OBJECT_BYTES, Usage, compiled_cost, row_cost};
@@ -15,14 +19,15 @@ use borsh::{BorshDeserialize, BorshSerialize};
 pub use smt_types::registry::PART_BYTES;
 use smt_types::{Address, Canonical, Digest};
 
-/// Most parts: the longest module fits even if each is only half full.
+/// The most parts that a module may have. The longest module fits even if each part is only half
+/// full.
 pub(super) const PARTS_MAX: u32 = 17;
 
 /// What the keys of all instances begin with.
 const OBJECT: &[u8] = b"object\0";
 
-/// Who has uploaded a program, in how many parts, and its length. The uploader is the address of
-/// zeros once the publisher has withdrawn.
+/// The record of a published program: its uploader, its number of parts and its length. The
+/// uploader becomes the all-zero address when the publisher withdraws.
 #[derive(Clone, Copy, Debug, Default, BorshSerialize, BorshDeserialize)]
 pub(super) struct Published {
     pub(super) uploader: Address,
@@ -48,18 +53,18 @@ pub fn object_key(object: &Address) -> Vec<u8> {
     [OBJECT, &object.0].concat()
 }
 
-/// Among all states: key of an object's mark that an upgrade is going on. Without an object, what
-/// all these keys begin with.
+/// Returns the full key of the row that marks an object's upgrade as in progress. With an empty
+/// `object`, returns the prefix of all such keys.
 pub(crate) fn upgrade_key(registry: &Address, object: &[u8]) -> Vec<u8> {
     full_key(registry, &key("upgrade", &[object]))
 }
 
-/// Key of an object's [`Instance`] among all states.
+/// Returns the full key of an object's [`Instance`].
 pub(crate) fn instance_key(registry: &Address, object: &Address) -> Vec<u8> {
     [&registry.0[..], OBJECT, &object.0].concat()
 }
 
-/// Among all states: key of the object whose upgrade has gone on last.
+/// Returns the full key of the row that names the object whose upgrade has most recently advanced.
 pub(crate) fn turn_key(registry: &Address) -> Vec<u8> {
     full_key(registry, &key("turn", &[]))
 }
@@ -68,7 +73,8 @@ pub(crate) fn instance(registry: &Address, states: &States, object: &Address) ->
     states.get(instance_key(registry, object).as_slice()).and_then(decode)
 }
 
-/// Among all states: what the keys of all published programs begin with. The hash follows.
+/// Returns the prefix of the full keys of all published programs. In each key, the program's hash
+/// follows it.
 pub(crate) fn program_prefix(registry: &Address) -> Vec<u8> {
     full_key(registry, &key("program", &[]))
 }
@@ -99,7 +105,7 @@ pub(super) fn uploads(
     programs.filter(|program| last.replace(*program) != Some(*program)).take(limit).collect()
 }
 
-/// The bytes of its uploader's quota that a published module of `length` bytes takes.
+/// Returns how many bytes a published module of `length` bytes takes from its uploader's quota.
 #[must_use]
 pub fn program_cost(length: usize) -> u64 {
     let (name, nobody) = (Digest::ZERO, Address::default());
@@ -132,7 +138,8 @@ pub(super) fn subject(key: &[u8]) -> Subject {
     }
 }
 
-/// Who pays for the row of the registry with this key, whose plain cost is `cost`.
+/// Returns who pays for a row of the registry, and how much. `cost` is the cost of the row's bytes
+/// alone.
 pub(super) fn charge(key: &[u8], value: &[u8], cost: u64) -> Option<Charge> {
     let address = |bytes: &[u8]| bytes.first_chunk().copied().map(Address);
     let other = |other| Usage { other, ..Usage::default() };
@@ -155,12 +162,14 @@ pub(super) fn charge(key: &[u8], value: &[u8], cost: u64) -> Option<Charge> {
         }
         _ => None,
     };
-    // Each object of a program without a publisher pays for all of it.
+    // The rows of a program without a publisher are charged to no holder, because each of its
+    // objects already pays for the whole program.
     charge.filter(|(holder, _)| *holder != Address::default())
 }
 
-/// The programs that a row of all states keeps from being deleted, with the bytes that it pays for
-/// each. Only an instance has any.
+/// Returns the programs that a row refers to, which must not be deleted while the row exists. Each
+/// comes with the bytes that the row's object pays for it. `full` is the row's full key. The result
+/// is empty unless the row is an object's `Instance`.
 pub(super) fn programs_used(
     registry: &Address,
     full: &[u8],
@@ -174,7 +183,8 @@ pub(super) fn programs_used(
         .flat_map(|instance| instance.programs())
 }
 
-/// The keys of all rows of a program, if it has no publisher.
+/// Returns the full keys of all rows of a program that has no publisher, so that they can be
+/// deleted. The list is empty if the program has a publisher.
 pub(super) fn abandoned(registry: &Address, states: &States, program: &Digest) -> Vec<Vec<u8>> {
     let (nobody, own) = (Address::default(), full_key(registry, &program_key(program)));
     let published = states

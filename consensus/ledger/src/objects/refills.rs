@@ -1,7 +1,9 @@
-//! The registry's work on gas: it sells gas, moves it between holders, buys it back, and records an
-//! object's rates.
+//! How the registry sells gas, moves it between holders, buys it back, and records an object's
+//! rates.
 //!
-//! The price of all gas that has not been spent is part of the registry's balance.
+//! A *holder* is a key or an object with a gas balance. A *rate* limits how fast an object's
+//! members or guests may spend its gas. The money paid for all unspent gas is part of the
+//! registry's balance.
 
 use super::call::{Call, WRITE_FUEL};
 use super::failure::refuse;
@@ -17,8 +19,8 @@ fn too_much() -> Failure {
 }
 
 impl Call {
-    /// The holder of the gas that a key or an object uses, even one that this operation has just
-    /// created.
+    /// Returns the holder of the gas that a key or an object uses. This also works for an object
+    /// that this operation has just created.
     pub(super) fn gas_holder(&self, address: &Address) -> Address {
         gas::sponsor_among(|object| self.instance(&self.context.registry, object), address).0
     }
@@ -33,11 +35,14 @@ impl Call {
         self.refill(holder, prices.gas_for(amount).ok_or_else(too_much)?)
     }
 
-    /// Moves gas from the caller's balance to that of `holder`. The caller keeps enough for any
-    /// call, or two keys could pass their gas back and forth for free.
+    /// Moves gas from the caller's balance to that of `holder`.
+    ///
+    /// The caller must keep enough gas to pay for the most expensive call. Otherwise it could give
+    /// everything away before this call is charged, and two keys could pass their gas back and
+    /// forth for free.
     pub(super) fn give_gas(&mut self, holder: &Address, gas: u64) -> Result<(), Failure> {
         let key = gas_key(&self.context.caller);
-        let own: Gas = self.tallied(&key)?;
+        let own: Gas = self.read_accounting_row(&key)?;
         let short = || {
             refuse(
                 "too_little",
@@ -53,9 +58,14 @@ impl Call {
         self.refill(holder, gas)
     }
 
+    /// Adds `gas` to the balance that `named` uses, which may be its sponsor's, and wakes the
+    /// scheduled calls that were waiting for gas.
     fn refill(&mut self, named: &Address, gas: u64) -> Result<(), Failure> {
         let holder = self.gas_holder(named);
-        let row = self.tallied::<Gas>(&gas_key(&holder))?.refilled(gas).ok_or_else(too_much)?;
+        let row = self
+            .read_accounting_row::<Gas>(&gas_key(&holder))?
+            .refilled(gas)
+            .ok_or_else(too_much)?;
         if row.balance < LEAST_GAS {
             let fees = LEAST_GAS / FEE_GAS;
             return Err(refuse(
@@ -64,7 +74,8 @@ impl Call {
             ));
         }
         self.requests.extend(holder.is_object().then_some((holder, Request::Wake(gas))));
-        // It may have fallen asleep under another sponsor.
+        // Wake the named object too. It may have started waiting while it used a different holder's
+        // gas, in which case waking the current holder would miss it.
         self.requests.extend((*named != holder).then_some((*named, Request::Wake(0))));
         self.set_row(gas_key(&holder), size::row(&row))
     }
@@ -76,7 +87,7 @@ impl Call {
         prices: &Prices,
         holder: &Address,
     ) -> Result<Amount, Failure> {
-        let row: Gas = self.tallied(&gas_key(holder))?;
+        let row: Gas = self.read_accounting_row(&gas_key(holder))?;
         let price =
             u128::from(row.balance).saturating_mul(prices.fee.0.into()).checked_div(FEE_GAS.into());
         let price = Amount(price.and_then(|price| price.try_into().ok()).ok_or_else(too_much)?);
@@ -87,7 +98,8 @@ impl Call {
         self.pay_out(prices, price, "gas: released")
     }
 
-    /// Sets what an object spends on its callers.
+    /// Sets the rates at which an object pays for its members and guests. The rates of a sealed
+    /// object can only rise.
     pub(super) fn set_rates(
         &mut self,
         object: &Address,
@@ -101,7 +113,7 @@ impl Call {
                 "this object uses the gas and the rates of the object that has created it",
             ));
         }
-        let row: Gas = self.tallied(&gas_key(object))?;
+        let row: Gas = self.read_accounting_row(&gas_key(object))?;
         let changes = [(row.rates.member, rates.member), (row.rates.guests, rates.guests)];
         if is_sealed && changes.iter().any(|(old, new)| new < old) {
             return Err(refuse("sealed", "the object is sealed, so its rates can only rise"));
@@ -111,21 +123,23 @@ impl Call {
         self.set_row(gas_key(object), size::row(&Gas { rates, ..row }))
     }
 
-    /// In a program's call: the gas that its object can use.
+    /// Returns the gas balance that the called object can use. Programs call this through a host
+    /// function.
     pub(super) fn gas_left(&mut self) -> Result<u64, Failure> {
         let key = gas_key(&self.gas_holder(&self.context.object));
         self.reads.push((key.to_vec(), key.to_vec()));
-        Ok(self.tallied::<Gas>(&key)?.balance)
+        Ok(self.read_accounting_row::<Gas>(&key)?.balance)
     }
 
-    /// In a program's call: names a member of its object, or dismisses one. Naming a member again
-    /// does not renew its rate.
+    /// Adds or removes a member of the called object. Adding an existing member again does not
+    /// reset the gas that it has recently used.
     pub(super) fn name_member(&mut self, member: &Address, is_member: bool) -> Result<(), Failure> {
-        self.act(WRITE_FUEL, size_of::<Address>())?;
+        self.begin_effect(WRITE_FUEL, size_of::<Address>())?;
         let key = member_key(&self.context.object, member);
         if self.get(&key).is_some() != is_member {
             self.changes.insert(key, is_member.then(|| Debt::default().to_bytes().into()));
-            // A call that was scheduled for this address may have been waiting for the guests' gas.
+            // The address's role has changed, so a call that was scheduled on its behalf may no
+            // longer have to wait for the guests' gas. Wake the object's queue.
             self.requests.push((self.context.object, Request::Wake(0)));
         }
         Ok(())

@@ -1,8 +1,12 @@
-//! The built-in program through which clients publish programs, and create and upgrade objects.
+//! The registry: the built-in program through which clients publish programs, and create and
+//! upgrade objects.
 //!
-//! A module does not fit into one operation, so it is uploaded in parts. Its hash identifies it.
-//! `registry.json` describes the methods, and `records.rs` the state. On a network with prices, a
-//! payment to the registry buys storage (`deposits.rs`) or gas (`refills.rs`).
+//! A module does not fit into one operation, so it is uploaded in parts, and is identified by its
+//! hash. `registry.json` describes the methods, and `records.rs` the state. On a network with
+//! prices, a payment to the registry buys storage (`deposits.rs`) or gas (`refills.rs`).
+//!
+//! An object is *sealed* once its owner has given up the rights to upgrade it, to remove it, and to
+//! release its storage and gas.
 
 use super::bill::Expense;
 use super::built_in::{answer, read};
@@ -25,8 +29,8 @@ use smt_types::operation::{Failure, Outcome};
 pub use smt_types::registry::RegistryMethod;
 use smt_types::{Address, Amount, Canonical, Digest, Domain, Prices, ShardAddress, hash};
 
-/// Fuel of comparing two versions, for each byte of their descriptions, and for each scheduled
-/// call.
+/// The fuel for checking an upgrade: per byte of the two versions' descriptions, and per scheduled
+/// call of the object.
 const COMPARE_FUEL: usize = 64;
 const SCHEDULED_FUEL: usize = 200;
 
@@ -34,10 +38,10 @@ const SCHEDULED_FUEL: usize = 200;
 /// million.
 pub const MAX_REGISTRY_FUEL: u64 = 60_000_000;
 
-/// The method that takes payments.
+/// The id of the method that handles payments to the registry.
 const FUND: u32 = 11;
 
-/// The program.
+/// The registry's program.
 #[derive(Debug)]
 pub(crate) struct Registry {
     pub(crate) shard: ShardAddress,
@@ -45,7 +49,7 @@ pub(crate) struct Registry {
     pub(crate) programs: Programs,
 }
 
-/// 32 bytes.
+/// Decodes a CBOR value that must be a string of 32 bytes.
 fn hash_of(value: Value) -> Option<[u8; 32]> {
     value.into_bytes().ok()?.try_into().ok()
 }
@@ -53,7 +57,8 @@ fn hash_of(value: Value) -> Option<[u8; 32]> {
 impl Registry {
     pub(super) const DESCRIPTION: &str = include_str!("registry.json");
 
-    /// The mark that a program is published, for a rehearsal: its module is compiled already.
+    /// Returns the row that marks a program as published, without its module. An upgrade preview
+    /// uses it for modules that it has compiled itself.
     pub(crate) fn published(registry: &Address, program: &Digest) -> Changes {
         let place = full_key(registry, &program_key(program));
         Changes::from([(place.into(), Some(Published::default().to_bytes().into()))])
@@ -73,6 +78,9 @@ impl Registry {
         answer(&())
     }
 
+    /// Joins the parts that the caller has uploaded, checks the module, and records it as
+    /// published. If the program already exists without a publisher, the caller becomes its
+    /// publisher.
     fn publish(&self, call: &mut Call, program: Digest, parts: u32) -> Outcome {
         let (place, uploader) = (program_key(&program), call.context.caller);
         if let Some(published) = call.published(&program)? {
@@ -100,7 +108,8 @@ impl Registry {
         answer(&())
     }
 
-    /// Runs the `init` of an object that has just been recorded, and answers its address.
+    /// Runs the `init` of an object that has just been recorded, and returns the object's address
+    /// as the answer.
     fn start(
         &self,
         call: &mut Call,
@@ -114,6 +123,8 @@ impl Registry {
         answer(&Value::Bytes(object.0.to_vec()))
     }
 
+    /// Creates a *founded* object, which is sealed and has no owner. Its address depends only on
+    /// the shard, the program, the arguments and the gas rate for guests.
     fn found(&self, call: &mut Call, program: Digest, arguments: &[u8], guests: u64) -> Outcome {
         call.pay(0, arguments.len())?;
         let object = founded_address(self.shard, &program, arguments, guests);
@@ -125,19 +136,23 @@ impl Registry {
     }
 
     fn storage_of(&self, call: &mut Call, holder: &Address) -> Outcome {
-        let (quota, in_use) = (call.tallied(&quota_key(holder))?, call.tallied(&units_key())?);
+        let (quota, in_use) = (
+            call.read_accounting_row(&quota_key(holder))?,
+            call.read_accounting_row(&units_key())?,
+        );
         let price = self.storage.prices.and_then(|prices| price_of(&prices, in_use, 1));
         answer(&(self.storage.capacity(holder, quota), price.unwrap_or_default().0))
     }
 
-    /// An object that somebody has created.
+    /// Reads the record of an object. Fails if the object does not exist, has been removed, or is
+    /// built in.
     fn find(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
         let found = call.read(&object_key(object))?.and_then(|bytes| decode::<Instance>(&bytes));
         found.filter(|found| !found.is_removed()).ok_or_else(unknown_object)
     }
 
-    /// An object of the caller.
-    fn own(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
+    /// Reads the record of an object, and fails unless the caller owns it.
+    fn find_owned(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
         let found = Registry::find(call, object)?;
         let is_own = found.owner == call.context.caller;
         if is_own {
@@ -147,15 +162,18 @@ impl Registry {
         }
     }
 
-    /// An object of the caller that is not being upgraded.
-    fn own_at_rest(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
-        let found = Some(Registry::own(call, object)?).filter(|found| found.upgrade.is_none());
+    /// Reads the record of an object, and fails unless the caller owns it and no upgrade is in
+    /// progress.
+    fn find_owned_idle(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
+        let found =
+            Some(Registry::find_owned(call, object)?).filter(|found| found.upgrade.is_none());
         found.ok_or_else(|| refuse("upgrading", "an upgrade of this object is going on"))
     }
 
-    /// The same, if it is not sealed.
-    fn own_unsealed(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
-        let found = Some(Registry::own_at_rest(call, object)?).filter(|found| !found.is_sealed);
+    /// Reads the record of an object, and fails unless the caller owns it, no upgrade is in
+    /// progress, and it is not sealed.
+    fn find_owned_unsealed(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
+        let found = Some(Registry::find_owned_idle(call, object)?).filter(|found| !found.is_sealed);
         found.ok_or_else(|| {
             refuse(
                 "sealed",
@@ -165,7 +183,7 @@ impl Registry {
     }
 
     fn seal(call: &mut Call, object: Address) -> Outcome {
-        let found = Registry::own_at_rest(call, &object)?;
+        let found = Registry::find_owned_idle(call, &object)?;
         let instance = Instance {
             is_sealed: true,
             ancestor: found.ancestor.filter(|_| found.is_sealed),
@@ -175,12 +193,16 @@ impl Registry {
         answer(&())
     }
 
+    /// Transfers the ownership of an object to `owner`.
     fn hand_over(call: &mut Call, object: Address, owner: Address) -> Outcome {
-        let found = Registry::own_at_rest(call, &object)?;
-        // The storage no longer goes back to an object that has created it, because that may belong
-        // to the former owner. But no owner may divert the storage of a sealed object.
+        let found = Registry::find_owned_idle(call, &object)?;
+        // When an object is removed, its storage returns to the object that created it. That
+        // creator may still belong to the former owner, so forget it. A sealed object keeps its
+        // creator, because no owner may redirect a sealed object's storage.
         let creator = found.creator.filter(|_| found.is_sealed);
-        // The new owner must not be able to lock the deposit of the program's publisher.
+        // From now on the object pays for its own program. If it still relied on the publisher's
+        // quota, the new owner could keep the publisher from ever getting that storage deposit
+        // back.
         let program_bytes = call.program_bytes(&found.program, None)?;
         let instance = Instance { owner, creator, ancestor: None, program_bytes, ..found };
         if owner == object {
@@ -204,10 +226,13 @@ impl Registry {
         answer(&())
     }
 
+    /// Checks that `program` is compatible with the object, and starts the upgrade. If the state
+    /// needs no conversion, the object gets the new program at once.
     fn upgrade(&self, call: &mut Call, object: Address, program: Digest) -> Outcome {
-        let mut instance = Registry::own_unsealed(call, &object)?;
-        // An object counts only once among the users of a program, so an upgrade to the same one
-        // must not change who pays for it.
+        let mut instance = Registry::find_owned_unsealed(call, &object)?;
+        // The ledger counts each object once per program, either as paying for the program or as
+        // covered by the publisher. In an upgrade to the same program, the old and the new version
+        // share that count, so they must agree on who pays.
         let is_same = program == instance.program;
         let program_bytes = if is_same {
             instance.program_bytes
@@ -234,8 +259,9 @@ impl Registry {
         )?;
         let mut against = new.description.against(&old.description);
         let scheduled = scheduled_methods(call.states(), &object);
-        // A developer cannot cancel the SDK's own calls, so the queue drops those when they are
-        // due.
+        // The new version must still offer every method that has a scheduled call. The SDK's own
+        // methods (ids from `INIT` on) are exempt, because a developer cannot cancel their calls.
+        // If such a method is gone, the queue drops the call when it is due.
         let gone = scheduled.into_iter().find(|method| *method < INIT && !new.offers(*method));
         against.extend(
             gone.map(|method| format!("a call of method {method} is scheduled: keep that method")),
@@ -273,7 +299,7 @@ impl Registry {
     }
 
     fn cancel(call: &mut Call, object: Address) -> Outcome {
-        let mut instance = Registry::own(call, &object)?;
+        let mut instance = Registry::find_owned(call, &object)?;
         let is_cancelled = instance.upgrade.as_mut().is_some_and(Upgrade::undo);
         if !is_cancelled {
             return Err(refuse("no_upgrade", "no upgrade is going on that could be cancelled"));
@@ -292,7 +318,8 @@ impl Registry {
         })
     }
 
-    /// Takes a payment. If this fails, the whole amount goes back.
+    /// Handles a payment that buys storage or gas. If this fails, the whole amount goes back to the
+    /// payer.
     fn fund(&self, call: &mut Call, (amount, memo, _): (u64, String, bool)) -> Outcome {
         let prices = self.prices()?;
         let usage = "the memo is an address without its prefix, and then perhaps a space and a \
@@ -314,7 +341,8 @@ impl Registry {
         answer(&())
     }
 
-    /// Keys, objects and the table can have gas. The registry sponsors nobody.
+    /// Checks that `holder` can have gas. Keys, existing objects and the built-in table can, but
+    /// the registry cannot, because it pays for no caller.
     fn check_gas_holder(&self, call: &mut Call, holder: &Address) -> Result<(), Failure> {
         self.prices()?;
         if holder.is_object() && *holder != self.storage.table {
@@ -335,7 +363,7 @@ impl Registry {
     fn check_release(&self, call: &mut Call, holder: &Address) -> Result<Prices, Failure> {
         let prices = self.prices()?;
         if holder.is_object() {
-            Registry::own_unsealed(call, holder)?;
+            Registry::find_owned_unsealed(call, holder)?;
         } else if *holder != call.context.caller {
             return Err(refuse("not_owner", "only a key itself may release its units or its gas"));
         }
@@ -343,7 +371,7 @@ impl Registry {
     }
 
     fn remove(&self, call: &mut Call, object: Address) -> Outcome {
-        let instance = Registry::own_unsealed(call, &object)?;
+        let instance = Registry::find_owned_unsealed(call, &object)?;
         let counters @ Counters { balance, .. } = counters(call.states(), &object);
         check_no_pending(&counters)?;
         if balance != Amount::ZERO {
@@ -371,10 +399,12 @@ impl Program for Registry {
                 .map_err(|_| invalid_arguments("fund takes a payment"))?;
             return self.fund(call, payment);
         }
-        // A nested call could change a program in the middle of its own call.
-        if !call.chain.is_empty()
-            && ![RegistryMethod::Create as u32, RegistryMethod::Storage as u32].contains(&method)
-        {
+        // Another object may call only `create` and `storage` directly. With the other methods, it
+        // could change a program while that program is running.
+        let is_nested = !call.chain.is_empty();
+        let may_be_nested =
+            [RegistryMethod::Create as u32, RegistryMethod::Storage as u32].contains(&method);
+        if is_nested && !may_be_nested {
             return Err(refuse(
                 "not_allowed",
                 "a program can call only `create` and `storage` of the registry. Send a message \
@@ -493,7 +523,8 @@ impl Program for Registry {
                     "set_rates takes [object, member, guests]: bytes and two numbers",
                 )?;
                 let object = Address(hash(object)?);
-                let is_sealed = self.prices().and_then(|_| Registry::own(call, &object))?.is_sealed;
+                let is_sealed =
+                    self.prices().and_then(|_| Registry::find_owned(call, &object))?.is_sealed;
                 call.set_rates(&object, is_sealed, Rates { member, guests })?;
                 answer(&())
             }

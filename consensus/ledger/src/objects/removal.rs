@@ -1,7 +1,11 @@
-//! Ends an object, because its owner removes it or because it destroys itself.
+//! Removes an object, either at its owner's request or because the object destroys itself.
 //!
 //! The object ceases to exist at once. Later items of the log refuse the messages that wait in its
-//! queue (`scheduled.rs`), and delete the rest (`upgrade.rs`).
+//! queue (`scheduled.rs`), and delete its state (`upgrade.rs`).
+//!
+//! The storage units of a removed object move to the quota of its creator or owner. Their deposit
+//! is not paid out, because that payment would belong to no call. This way, every payment by the
+//! registry comes from a call whose outcome clients can look up.
 
 use super::call::Call;
 use super::creation::no_owner;
@@ -15,7 +19,7 @@ use smt_types::credit::Content;
 use smt_types::operation::Failure;
 use smt_types::{Address, Amount, Canonical};
 
-/// Refuses to end an object with pending messages, because their replies may bring money back.
+/// Refuses to remove an object with pending messages, because their replies may bring money back.
 pub(super) fn check_no_pending(counters: &Counters) -> Result<(), Failure> {
     match counters.pending {
         0 => Ok(()),
@@ -30,16 +34,16 @@ pub(super) fn check_no_pending(counters: &Counters) -> Result<(), Failure> {
 }
 
 impl Call {
-    /// The record of an object that exists at this point of the operation.
+    /// Returns the record of an object, if the object exists after the operation's changes so far.
     pub(super) fn instance(&self, registry: &Address, object: &Address) -> Option<Instance> {
         self.get(&instance_key(registry, object))
             .and_then(decode::<Instance>)
             .filter(|found| !found.is_removed())
     }
 
-    /// Makes this call the object's last one, and pays for its removal.
+    /// Marks the called object for removal when this call succeeds, and charges the fuel for that.
     pub(super) fn destroy(&mut self) -> Result<(), Failure> {
-        self.act(SEND_FUEL, 0)?;
+        self.begin_effect(SEND_FUEL, 0)?;
         if self.chain.last() == Some(&self.context.registry) {
             return Err(refuse(
                 "not_allowed",
@@ -50,19 +54,21 @@ impl Call {
         Ok(())
     }
 
-    /// Ends such a call.
+    /// Removes the called object at the end of a call that has used `destroy`, and sends its
+    /// balance to its owner.
     pub(super) fn remove_own_object(&mut self) -> Result<(), Failure> {
         let (object, counters) = (self.context.object, self.counters());
         let instance = self.instance(&self.context.registry, &object).ok_or_else(unknown_object)?;
         if instance.owner == no_owner() && instance.creator.is_none() {
-            // Somebody could found it again, and its messages would then repeat the ids of earlier
-            // ones.
+            // This is a *founded* object: it has no owner, and its address depends only on the
+            // arguments with which it was created. If it were destroyed, anyone could create it
+            // again at the same address, and its messages would then reuse the ids of earlier ones.
             return Err(refuse("not_allowed", "a founded object cannot be destroyed"));
         }
         check_no_pending(&counters)?;
         if counters.balance != Amount::ZERO {
-            // It travels as a reply, so even the smallest balance can leave, and an owner that is
-            // an object cannot send it back.
+            // Send the balance as a reply. A reply costs no fee, so even the smallest balance can
+            // leave, and an owner that is an object cannot send it back.
             let content = Content::refusal(
                 "destroyed",
                 "the object has been destroyed, and this is its balance",

@@ -1,10 +1,17 @@
-//! Shares the places for waiting messages among their receivers, when a cut brings new ones.
+//! Decides which of a cut's new messages the shard has room for. Each message that waits for its
+//! object occupies one of a limited number of *places*.
 //!
-//! A receiver gets another place only while it holds fewer than are free. So a flooded object holds
-//! at most half of them, n flooded objects leave an (n + 1)th to the others, and those with the
-//! most waiting are refused first. Switches share their buffers by this rule (Choudhury and Hahne,
-//! "Dynamic queue length thresholds", 1998). Messages without money cost no fee, so half of the
-//! places are closed to them.
+//! A receiver gets another place only while it holds fewer places than are still free. As a result:
+//!
+//! - One flooded object holds at most half of the places.
+//! - n flooded objects leave 1/(n + 1) of the places to the others.
+//! - The objects with the most waiting messages are refused first.
+//!
+//! Network switches share their buffers by this rule (Choudhury and Hahne, "Dynamic queue length
+//! thresholds", 1998).
+//!
+//! Messages without money cost no fee, so they are cheap to flood with. Half of the places are
+//! therefore reserved for messages with money.
 
 use super::pending;
 use super::queue;
@@ -13,20 +20,20 @@ use smt_types::credit::Credit;
 use smt_types::{Address, PaymentId};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The places at a cut, less those that the next cut has given away.
+/// The places that are free at the newest cut, minus those that the next cut has assigned so far.
 pub(crate) struct Room<'a> {
     states: &'a States,
     free: u32,
     /// How many places are kept for messages with money.
     reserved: u32,
-    /// The places of each receiver.
+    /// The number of places that each receiver holds.
     held: BTreeMap<Address, u32>,
     replies: BTreeSet<PaymentId>,
 }
 
 impl Room<'_> {
-    /// The room in `states`, where at most `max` messages may wait. Cost: reads a row for each that
-    /// does.
+    /// Counts the occupied places in `states`, out of `max` in all. Cost: it reads one row per
+    /// waiting message.
     pub(super) fn new(states: &States, max: u32) -> Room<'_> {
         let mut room = Room {
             states,
@@ -39,7 +46,8 @@ impl Room<'_> {
         room
     }
 
-    /// Takes a place for a message, if its receiver may have one.
+    /// Assigns a place to a message if its receiver may have another one, and returns whether it
+    /// did.
     pub(crate) fn take(&mut self, message: &Credit) -> bool {
         let open =
             if message.has_money() { self.free } else { self.free.saturating_sub(self.reserved) };
@@ -50,8 +58,9 @@ impl Room<'_> {
         has_room
     }
 
-    /// Whether a reply from another shard answers a pending message. Replies need no place, so a
-    /// faulty shard must not be able to invent them.
+    /// Returns whether a reply from another shard is the first to answer a message that an object
+    /// is still waiting on. Replies are accepted without taking a place, so without this check a
+    /// faulty shard could fill the state with invented replies.
     pub(crate) fn expects(&mut self, reply: &Credit) -> bool {
         pending::answered_by(self.states, reply).is_some() && self.replies.insert(reply.payment)
     }

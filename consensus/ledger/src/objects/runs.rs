@@ -1,5 +1,7 @@
-//! Runs entries on a copy of the live state, on the executor's thread, and prepares all that the
-//! core needs of them.
+//! Runs log entries on a copy of the live state, and prepares their results for the core thread.
+//!
+//! The work happens on the executor's thread. A *job* is one batch of entries that the core hands
+//! to the executor.
 
 use super::live::{Done, LiveObjects};
 use super::state::{Bytes, Changes};
@@ -11,26 +13,28 @@ use smt_types::log::Entry;
 use smt_types::proof::Record;
 use std::sync::Arc;
 
-/// Fuel after which a job begins no further entry, because clients wait for the first ones.
+/// A job starts no further log entry once it has used this much fuel. This bounds how long clients
+/// wait for the results of the job's first entries.
 const JOB_FUEL: u64 = 5_000_000;
 
-/// The same for bytes of answers and events, which the core stores in one step.
+/// A job starts no further log entry once its answers and events have this many bytes. This bounds
+/// how much the core thread must store in one step.
 const JOB_BYTES: usize = 1 << 20;
 
-/// What an entry of the log has done.
+/// The results of one log entry, which are kept until a cut includes it.
 #[derive(Clone, Debug)]
 pub(super) struct Run {
     pub(super) position: u64,
     pub(super) changes: Changes,
-    /// Payments and messages of objects.
+    /// The payments and messages that objects have sent.
     pub(super) sent: Vec<Credit>,
-    /// The price of the gas that it has spent.
+    /// The price of the gas that the entry has spent.
     pub(super) gas_fees: Amount,
-    /// The keys of its operations' records.
+    /// The history keys of the records of the entry's operations.
     pub(super) operations: Vec<Key>,
 }
 
-/// What a job has done: the content of [`ObjectChanges`].
+/// The results of a job. This is the concrete type inside [`ObjectChanges`].
 #[derive(Clone, Debug)]
 pub(super) struct Runs {
     /// The state after the last entry.
@@ -39,7 +43,7 @@ pub(super) struct Runs {
 }
 
 impl Run {
-    /// `live`: the state after the entry.
+    /// Collects the results of an entry. `live` is the state after that entry.
     fn of(live: &LiveObjects, done: &Done) -> Run {
         let with_value = |key: &Bytes| (key.clone(), live.states.get_shared(key));
         let key = |ran: &Ran| {

@@ -1,34 +1,37 @@
-//! The WebAssembly instance in which a call runs. Starting one costs several times as much as
-//! resetting it, so each thread keeps a few.
+//! The WebAssembly instance in which a call runs. Starting an instance costs several times as much
+//! as resetting a used one, so each thread keeps a few instances for reuse.
 //!
-//! Replicas keep different instances, so a program must not be able to tell a reset one from a new
-//! one. This is all that it can change:
+//! Replicas keep different instances, so a program must not be able to tell a reset instance from a
+//! new one. The table lists everything that a program can change:
 //!
 //! | state | why nothing is left over |
 //! | --- | --- |
-//! | the memory's content | all of it is overwritten with what it was at the start |
-//! | the memory's size | an instance that has grown is dropped |
-//! | the first global, which compilers use as the stack pointer | it is set to its value at the start |
-//! | other globals, the table, segments | a module that has an instruction to change them always gets a new instance |
+//! | the memory's content | All of it is overwritten with its initial content. |
+//! | the memory's size | An instance whose memory has grown is dropped. |
+//! | the first global, which compilers use as the stack pointer | It is set to its initial value. |
+//! | other globals, the table, segments | A module that has an instruction to change them always gets a new instance. |
 
 use super::host::Run;
 use std::cell::RefCell;
 use wasmi::{Engine, Error, Global, Instance, Memory, Store, TypedFunc, Val};
 use wasmparser::{BinaryReader, Parser, Payload};
 
-/// Instances that a thread keeps, and the largest memory of each. An instance keeps its code even
-/// if the program is removed, so they take up to 36 MiB together.
+/// The number of instances that a thread keeps, and the largest memory that each may have, in
+/// bytes. An instance also keeps its compiled code alive, even after the program is removed.
+/// Including that code, a thread's instances take up to 36 MiB.
 const SPARES_MAX: usize = 4;
 const MEMORY_BYTES_MAX: usize = 256 << 10;
 
-/// A memory consists of pages of 64 KiB, and so of whole blocks of this size.
+/// The size of the blocks in which memory is scanned for zeros. It divides the page size of 64 KiB,
+/// so a memory consists of whole blocks.
 const BLOCK_BYTES: usize = 256;
 
-/// The name under which the first global is exported. The engine gives access to no others.
+/// The name under which the first global is exported, because the engine gives access only to
+/// exported globals.
 const GLOBAL: &str = "smt.global";
 
 thread_local! {
-    /// The most recently used one first.
+    /// The instances that this thread keeps for reuse, the most recently used first.
     static SPARES: RefCell<Vec<Sandbox>> = const { RefCell::new(Vec::new()) };
 }
 
@@ -37,15 +40,15 @@ pub(super) struct Sandbox {
     pub(super) store: Store<Run>,
     memory: Memory,
     call: TypedFunc<(u32, u32), u32>,
-    /// `None` if it cannot be reset.
+    /// The initial state to reset to, or `None` if the instance cannot be reset.
     start: Option<Start>,
 }
 
-/// What an instance was before its first call.
+/// The state of an instance before its first call.
 struct Start {
     memory_bytes: usize,
-    /// The memory from its first block that is not all zeros to its last. Stack and heap lie around
-    /// that, and zeros are quicker to write than to copy.
+    /// The initial memory from its first non-zero block to its last. The stack and heap around that
+    /// range are all zeros, which are faster to fill than to copy.
     data: Box<[u8]>,
     data_offset: usize,
     global: Global,
@@ -75,7 +78,8 @@ impl Start {
 }
 
 impl Sandbox {
-    /// `is_resettable`: the module comes from [`resettable`].
+    /// Wraps a new instance. `is_resettable` must be true only if its module came from
+    /// [`resettable`].
     pub(super) fn new(
         store: Store<Run>,
         instance: Instance,
@@ -92,7 +96,8 @@ impl Sandbox {
         Ok(Sandbox { store, memory, call, start })
     }
 
-    /// Takes an instance of this engine's module that the thread has kept, and resets it.
+    /// Returns a reset instance of the module that `engine` belongs to, if this thread has kept
+    /// one. Each module has its own engine.
     pub(super) fn spare(engine: &Engine) -> Option<Sandbox> {
         let fits = |spare: &mut Sandbox| Engine::same(spare.store.engine(), engine);
         let mut spare = SPARES.with_borrow_mut(|spares| spares.extract_if(.., fits).next())?;
@@ -102,7 +107,7 @@ impl Sandbox {
         Some(spare)
     }
 
-    /// Runs a method. The caller takes `run` back from the store.
+    /// Runs a method. Afterwards, the caller must take `run` back out of the store.
     pub(super) fn enter(&mut self, run: Run, method: u32) -> Result<u32, Error> {
         let (fuel, length) =
             (run.call.fuel(), u32::try_from(run.arguments.len()).unwrap_or(u32::MAX));
@@ -115,7 +120,7 @@ impl Sandbox {
         self.memory.data_size(&self.store)
     }
 
-    /// Keeps it for another call, if it can be reset.
+    /// Keeps this instance for a later call if it can be reset, and otherwise drops it.
     pub(super) fn keep(self) {
         if self.start.as_ref().is_some_and(|start| start.memory_bytes == self.memory_bytes()) {
             SPARES.with_borrow_mut(|spares| {
@@ -126,8 +131,12 @@ impl Sandbox {
     }
 }
 
-/// A module whose instructions allow a reset, with an export of its first global added. It is valid
-/// exactly if the original is. `None` if it has no stack pointer, or uses the name.
+/// Returns a copy of the module that also exports its first global, so that a reset can restore it.
+/// The copy is valid exactly if the original is. Call this only for a module whose instructions
+/// allow a reset.
+///
+/// Returns `None` if the module has no stack pointer, or already exports something under the name
+/// `GLOBAL`.
 pub(super) fn resettable(module: &[u8]) -> Option<Vec<u8>> {
     const EXPORT_SECTION: u8 = 7;
     const FIRST_GLOBAL: [u8; 2] = [3, 0];
@@ -152,7 +161,7 @@ pub(super) fn resettable(module: &[u8]) -> Option<Vec<u8>> {
     Some([before, &[EXPORT_SECTION], &leb128(new.len()), &new, after].concat())
 }
 
-/// A number below 2^21, padded to three bytes.
+/// Encodes a number below 2^21 as LEB128, padded to three bytes.
 fn leb128(number: usize) -> [u8; 3] {
     [number | 0x80, (number >> 7) | 0x80, number >> 14].map(|part| part.to_le_bytes()[0])
 }

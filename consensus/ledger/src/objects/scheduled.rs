@@ -1,11 +1,19 @@
-//! Runs the log items that no client has signed (`docs/internals/protocol.md`, 9.5). `Deliver`
-//! moves messages and replies into queues, and `Due` runs the first call of a queue.
+//! Runs *tasks*, the log items that no client has signed (`docs/internals/protocol.md`, 9.5).
+//!
+//! Each object has a queue of waiting calls (`queue.rs`), and objects take *turns* at running the
+//! first call of their queues. There are two kinds of task:
+//!
+//! - `Deliver` moves the messages and replies that cuts have brought into their objects' queues.
+//! - `Due` runs the first call of one queue, or a step of an upgrade.
+//!
+//! A message to an object that does not exist is refused by `Deliver`, not by the cut. The cut
+//! cannot tell, because it may include a payment but not yet the log entry that created the payee.
 
 use super::call::{Call, Called, Context, MAX_FUEL, Shard};
 use super::description::INIT;
 use super::failure::unknown_object;
 use super::live::{Done, LiveObjects};
-use super::messages::unread;
+use super::messages::refuse_message;
 use super::outbound::SEND_FUEL;
 use super::queue::{self, Failing, Request, Source, failing_key};
 use super::state::decode;
@@ -16,12 +24,12 @@ use smt_types::log::{Item, UPGRADE_STEP};
 use smt_types::operation::{Cause, DueCall};
 use smt_types::{Address, Amount};
 
-/// How long an object that is being upgraded waits for its next turn, microseconds.
+/// How long the queue of an object that is being upgraded waits for its next turn, in microseconds.
 const CLOSED_US: u64 = 250_000;
 
 impl LiveObjects {
-    /// What can be done at `time_us`: the next step of up to `limit` upgrades, the oldest delivery,
-    /// and the first call of up to `limit` objects.
+    /// Returns the tasks that are ready at `time_us`: the next step of up to `limit` upgrades, the
+    /// oldest delivery, and the first call of up to `limit` objects.
     pub(crate) fn tasks(&self, time_us: u64, limit: usize) -> Vec<Task> {
         let step = |object| Task { time_us: 0, item: Item::Due { object, call: UPGRADE_STEP } };
         self.upgrading()
@@ -31,14 +39,16 @@ impl LiveObjects {
             .collect()
     }
 
-    /// The item of such a task and those that can follow it in the same entry, up to `limit` in
-    /// all.
+    /// Returns `first`, the item of a task, followed by the items that can run after it in the same
+    /// log entry. Returns at most `limit` items.
     pub(crate) fn tasks_from(&self, first: &Item, time_us: u64, limit: usize) -> Vec<Item> {
         match *first {
             Item::Due { call: UPGRADE_STEP, .. } => vec![first.clone(); ENTRY_STEPS.min(limit)],
             Item::Due { object, call } => {
                 let due = queue::due(&self.registry, &self.states, &object, time_us, limit);
-                // If gas has changed the order since the turn was set, this item corrects the turn.
+                // A change in gas may have reordered the queue since the object's turn was
+                // recorded, so that `call` is no longer first. In that case, list only `call`.
+                // Running that item recomputes the turn.
                 let calls = if due.first() == Some(&call) { due } else { vec![call] };
                 calls.into_iter().map(|call| Item::Due { object, call }).collect()
             }
@@ -58,7 +68,8 @@ impl LiveObjects {
         queue::counters(&self.states, object).scheduled
     }
 
-    /// An object's scheduled call that has failed last, and when it runs again, microseconds.
+    /// Returns an object's most recently failed scheduled call, with the time of its next run in
+    /// microseconds if it has one.
     #[must_use]
     pub fn failing(&self, object: &Address) -> Option<(Failing, Option<u64>)> {
         let failing: Failing = decode(self.states.get(&failing_key(object))?)?;
@@ -98,13 +109,13 @@ impl LiveObjects {
             return None;
         }
         let first = queue::queued(&self.states, &object, &head)?;
-        // For the work on the queue, and for the reply.
+        // Count fuel for the work on the queue and for sending the reply.
         done.fuel = done.fuel.saturating_add(SEND_FUEL);
         let purse = queue::purse(&self.registry, &self.states, &object, &head);
         let is_misplaced = purse.as_ref().is_some_and(|purse| queue::is_misplaced(&head, purse));
         done.tab = purse.map(|purse| Tab::new(purse, 0, &self.states, time_us));
         if is_misplaced {
-            self.queues(done).refile(&object, first);
+            self.queues(done).move_to_track(&object, first);
             return None;
         }
         let closed = self
@@ -117,7 +128,7 @@ impl LiveObjects {
         self.queues(done).pop(&object, &first);
         Some(match (first.source, closed) {
             (Source::Schedule { .. }, Some(_)) => return None,
-            (Source::Message(message), Some(_)) => unread(message, unknown_object()),
+            (Source::Message(message), Some(_)) => refuse_message(message, unknown_object()),
             (Source::Message(message), None) => self.receive(message, context, done),
             (Source::Reply(number), _) => self.run_reply(number, context, done)?,
             (Source::Schedule { method, arguments, failures, .. }, None) => {
@@ -126,14 +137,15 @@ impl LiveObjects {
                     &self.states,
                     MAX_FUEL,
                 );
-                let mut called = self.paid_for(self.call(own, method, &arguments), done);
+                let mut called = self.require_gas(self.call(own, method, &arguments), done);
                 called.notes.due = Some(DueCall { credit: None, method, arguments });
                 let mut queues = self.queues(done);
                 match called.outcome.as_ref().err().cloned() {
-                    // An upgrade has removed the presence field, and with it the code that could
-                    // cancel this call.
+                    // The call names a method that the SDK generates for a presence field (a value
+                    // for each online user), and an upgrade has removed that field. The program has
+                    // no code left that could cancel the call, so cancel it here.
                     Some(failure) if method >= INIT && failure.cause == Cause::UnknownMethod => {
-                        queues.grant(&object, &Request::Cancel(call));
+                        queues.apply_request(&object, &Request::Cancel(call));
                         queues.succeeded(&object, method, None);
                     }
                     Some(failure) => {

@@ -11,46 +11,48 @@ use smt_types::operation::Outcome;
 use smt_types::{Address, Domain, hash};
 use std::sync::Arc;
 
-/// The bytes of the two rows of a new lane.
+/// The bytes that the first operation of a lane (one caller's sequence of operations) is charged
+/// for the lane's two rows.
 const LANE_BYTES: u64 = 1_450;
 
-/// The most bytes of keys and values that [`Writes`] has. That is enough for a private transfer.
+/// The size limit of the keys and values in [`Writes`], in bytes. It is enough for a private
+/// transfer.
 const WRITES_BYTES_MAX: usize = 16 << 10;
 
-/// A call that is to be tried.
+/// A call to simulate.
 #[derive(Clone, Copy, Debug)]
 pub struct Attempt<'a> {
     /// The object.
     pub object: Address,
-    /// Who would sign it.
+    /// The key that would sign the operation.
     pub caller: Address,
     /// The method's id.
     pub method: u32,
-    /// Its arguments.
+    /// The encoded arguments.
     pub arguments: &'a [u8],
-    /// The most fuel that it may use.
+    /// The most fuel that the call may use.
     pub fuel: u64,
-    /// When its operation expires, or 0 if it has none yet.
+    /// The expiry time of the operation in microseconds, or 0 if it has none yet.
     pub expires_us: u64,
 }
 
 /// What a call would do if it ran next.
 #[derive(Debug)]
 pub struct Simulated {
-    /// Its answer or failure. A program that uses its seed may do something else when the call
-    /// really runs.
+    /// The call's answer or failure. A program that uses its random seed may behave differently in
+    /// the real run.
     pub outcome: Outcome,
-    /// The fuel that it needs.
+    /// The fuel that the call needs.
     pub fuel: u64,
-    /// The gas that it would cost as the first operation of a lane, on a network with prices. Later
-    /// ones cost a little less.
+    /// The gas that the call would cost on a network with prices, as the first operation of a lane.
+    /// Later operations cost a little less.
     pub gas: u64,
-    /// What it would write.
+    /// The rows that the call would write.
     pub writes: Writes,
 }
 
-/// The rows that a simulated call changes, including balances and quotas, or none if they exceed 16
-/// KiB. A copy costs nothing.
+/// The rows that a simulated call changes, including balances and quotas. It is empty if they
+/// exceed 16 KiB. A clone is cheap.
 #[derive(Clone, Debug, Default)]
 pub struct Writes(Arc<Changes>);
 
@@ -66,16 +68,16 @@ impl Writes {
 }
 
 impl LiveObjects {
-    /// Enters the writes of calls that have not run yet. The result is only a guess at a later
-    /// state, and is fit only for simulations.
+    /// Applies the writes of simulated calls that have not really run yet. The result is only a
+    /// guess at a later state, so use it only for further simulations.
     #[must_use]
     pub fn after(mut self, calls: &[Writes]) -> LiveObjects {
         self.apply(calls.iter().flat_map(|writes| Changes::clone(&writes.0)).collect());
         self
     }
 
-    /// Tries a call at a time, whether or not anybody can pay for it. It changes nothing. `None` if
-    /// there is no such object.
+    /// Simulates a call at `time_us` without changing the state, and regardless of whether its gas
+    /// could be paid. Returns `None` if there is no such object.
     #[must_use]
     pub fn simulate(&self, attempt: Attempt<'_>, time_us: u64) -> Option<Simulated> {
         let Attempt { object, caller, method, arguments, fuel, expires_us } = attempt;

@@ -1,11 +1,13 @@
-//! What rows cost, and how much of that each object or key may hold (`docs/internals/protocol.md`,
+//! What rows cost, and how much storage each object or key may use (`docs/internals/protocol.md`,
 //! "Storage quotas").
 //!
 //! Every row that a stranger can create has a *holder*, an object or a key, and counts in that
-//! holder's [`Usage`]. On a network with prices the bound is the holder's [`Quota`]. Without prices
-//! it is [`FREE_BYTES`], for each holder alone, so that nobody can fill somebody else's space.
+//! holder's [`Usage`]. On a network with prices, the usage is limited by the holder's [`Quota`].
+//! Without prices, each holder has its own limit of [`FREE_BYTES`], so that no holder can fill
+//! another's space.
 //!
-//! The rows are under the address of zeros. A row whose value would be all zeros is absent.
+//! The accounting rows below are stored under the all-zero address. Each key is the concatenation
+//! of the listed parts. A row whose value would be all zeros is left out.
 //!
 //! | key | value |
 //! | --- | --- |
@@ -13,6 +15,11 @@
 //! | `p`, program | [`Users`] |
 //! | `u` | the units of all quotas together |
 //! | `u`, holder | [`Quota`] |
+//!
+//! A row is charged about twice the memory that it usually needs. The charge cannot follow a
+//! replica's actual memory use, because usage is part of the state root. So it must also cover bad
+//! cases, such as long keys, or a row of which the live state and the newest cut each have their
+//! own copy.
 
 use super::state::{Bytes, States, decode, ledger_key};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -20,19 +27,24 @@ use smt_types::limits::UNIT_BYTES;
 use smt_types::{Address, Amount, Canonical, Digest, Prices};
 use std::collections::BTreeMap;
 
-/// Most bytes of each object and each key on a network without prices.
+/// The storage limit of each object and each key on a network without prices, in bytes.
 pub(super) const FREE_BYTES: u64 = 256 << 20;
 
-/// Most bytes of each built-in object on a network with prices. Nobody pays for them.
+/// The storage limit of each built-in object on a network with prices, in bytes. This storage needs
+/// no deposit.
 const BUILT_IN_BYTES: u64 = 256 * UNIT_BYTES;
 
-/// What an object costs before it stores anything: its instance at its longest, its counters, its
-/// turn, its last failure, its gas and its quota. These rows change without a call that could fail,
-/// so they are paid for in advance.
+/// The bytes that an object is charged before it stores anything.
+///
+/// They cover the rows that the ledger keeps for the object: its registry record at its longest,
+/// its counters, its queue's next turn, its last failure, its gas and its quota. The ledger also
+/// changes these rows outside of calls, where it cannot fail for lack of space. So they are paid
+/// for in advance.
 pub const OBJECT_BYTES: u64 = 13 << 10;
 
-/// What a row costs beside its key and value: map and trie need about half of that, and more while
-/// the live state and the newest cut each have their own copy of the row.
+/// The overhead of a row on top of its key and value, in bytes. The map and the trie need about
+/// half of it, and more while the live state and the newest cut each have their own copy of the
+/// row.
 const ROW_BYTES: u64 = 512;
 
 /// The memory that a replica needs for a row, in bytes. `key_len` includes the object's address.
@@ -51,23 +63,24 @@ pub fn compiled_cost(length: u64) -> u64 {
 /// Storage that somebody has bought for an object or a key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Quota {
-    /// Its size, in units of [`UNIT_BYTES`].
+    /// The size of the quota, in units of [`UNIT_BYTES`].
     pub units: u32,
-    /// What the registry holds for these units.
+    /// The deposit that the registry holds for these units.
     pub deposit: Amount,
 }
 
-/// The objects that run a program or are being upgraded to it.
+/// Counts the objects that run a program or are being upgraded to it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(super) struct Users {
-    /// Those that rely on its publisher's quota.
+    /// The number of objects for which the publisher's quota covers the program.
     pub(super) covered: u64,
-    /// Those that pay for it from their own.
+    /// The number of objects that pay for the program from their own quota.
     pub(super) paying: u64,
 }
 
 impl Users {
-    /// Adds or subtracts an object that pays so many bytes for the program.
+    /// Adds `step`, which is 1 or −1, to the count for an object that pays `program_bytes` for the
+    /// program.
     pub(super) fn count(&mut self, program_bytes: u64, step: i64) {
         let count = if program_bytes == 0 { &mut self.covered } else { &mut self.paying };
         *count = count.saturating_add_signed(step);
@@ -79,18 +92,19 @@ impl Users {
 pub struct Usage {
     /// An object's state, and the copy that an upgrade has saved.
     pub state: u64,
-    /// The least that `state` counts as while an upgrade converts it. That keeps space for the
-    /// copy, and for restoring it.
+    /// The bytes that an upgrade has reserved for saving a copy of the state and for restoring it.
+    /// The holder is charged the larger of this and `state`.
     pub reserved: u64,
     /// An object's pending messages, with the room for their replies.
     pub messages: u64,
-    /// An object itself, its scheduled calls, its members, and its program unless that is covered;
-    /// a key's parts and programs.
+    /// Everything else. For an object, this is its fixed cost, its scheduled calls and its members.
+    /// It includes the object's program, unless the publisher's quota covers that. For a key, this
+    /// is the parts that it has uploaded and the programs that it has published.
     pub other: u64,
 }
 
 impl Usage {
-    /// All of it.
+    /// Returns the total usage in bytes.
     #[must_use]
     pub fn bytes(&self) -> u64 {
         self.state.max(self.reserved).saturating_add(self.messages).saturating_add(self.other)
@@ -106,7 +120,7 @@ impl Usage {
     }
 }
 
-/// The units that hold so many bytes.
+/// Returns the number of storage units needed for `bytes`.
 #[must_use]
 pub fn units_for(bytes: u64) -> u32 {
     u32::try_from(bytes.div_ceil(UNIT_BYTES)).unwrap_or(u32::MAX)
@@ -123,8 +137,8 @@ pub(super) fn users_key(program: &Digest) -> Bytes {
     ledger_key(b'p', &[&program.0])
 }
 
-/// The key of the number of units in use, under the address of zeros. The value is a `u32`, and
-/// there is none for 0.
+/// The key under the all-zero address that holds the number of units in use, as a `u32`. The row is
+/// absent if that number is 0.
 pub const UNITS_KEY: u8 = b'u';
 
 pub(super) fn units_key() -> Bytes {
@@ -135,12 +149,12 @@ pub(super) fn quota_key(holder: &Address) -> Bytes {
     ledger_key(b'u', &[&holder.0])
 }
 
-/// The value of one of these rows.
+/// Decodes an accounting row. An absent row has the default value.
 pub(super) fn value<T: Canonical + Default>(row: Option<&[u8]>) -> T {
     row.and_then(decode).unwrap_or_default()
 }
 
-/// The row for such a value.
+/// Encodes an accounting row. Returns `None` for the default value, which is not stored.
 pub(super) fn row<T: Canonical + Default + PartialEq>(value: &T) -> Option<Bytes> {
     (*value != T::default()).then(|| value.to_bytes().into())
 }
@@ -158,7 +172,8 @@ pub(super) fn quota(states: &States, holder: &Address) -> Quota {
 pub(super) struct Tally(pub(super) BTreeMap<Address, (Usage, Usage)>);
 
 impl Tally {
-    /// A row of `states` that had the charge `old` gets the charge `new`.
+    /// Records that a row's charge changes from `old` to `new`. A holder's initial usage is read
+    /// from `states`.
     pub(super) fn change(&mut self, states: &States, old: Option<Charge>, new: Option<Charge>) {
         if old == new {
             return;
@@ -182,7 +197,7 @@ impl Tally {
     }
 }
 
-/// What decides about storage in a shard.
+/// The settings that determine a shard's storage limits: its built-in objects and its prices.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Storage {
     pub(super) table: Address,
@@ -195,7 +210,7 @@ impl Storage {
         [self.table, self.registry].contains(holder)
     }
 
-    /// Most bytes of a holder with this quota.
+    /// Returns the storage limit of a holder with this quota, in bytes.
     pub(super) fn capacity(&self, holder: &Address, quota: Quota) -> u64 {
         match self.prices {
             None => FREE_BYTES,

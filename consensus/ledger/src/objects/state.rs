@@ -1,12 +1,18 @@
-//! The state of all objects in a shard: one ordered map. It is a persistent data structure, so
-//! copying it is free.
+//! The state of all objects in a shard, kept in one ordered map from bytes to bytes. The map is a
+//! persistent data structure, so copying it is free.
+//!
+//! Each key begins with a 32-byte address. In the table, ‖ means concatenation, and numbers are
+//! single bytes.
 //!
 //! | key | value |
 //! | --- | --- |
-//! | object, `0`, member | the members that the object pays for (`gas.rs`) |
-//! | object, `1`, key | the state from before an upgrade (`upgrade.rs`) |
-//! | object, a key that begins with `2` or more | the program's own data |
-//! | the address of zeros, … | balances and queues of all objects (`queue.rs`), quotas (`size.rs`), gas (`gas.rs`), lanes (`lanes.rs`) |
+//! | object ‖ `0` ‖ member | the recent gas use of a member whose calls the object pays for (`gas.rs`) |
+//! | object ‖ `1` ‖ key | the copy of the state from before an upgrade (`upgrade.rs`) |
+//! | object ‖ key, where the key's first byte is `2` or more | the program's own data |
+//! | all-zero address ‖ letter ‖ further parts | the ledger's own rows |
+//!
+//! The ledger's own rows hold the balances and queues of all objects (`queue.rs`), quotas
+//! (`size.rs`), gas (`gas.rs`) and lanes (`lanes.rs`).
 
 use super::map::{Map, Row};
 use smallvec::SmallVec;
@@ -20,7 +26,8 @@ use std::sync::Arc;
 /// Longest key of an object's state, in bytes.
 pub const MAX_KEY_BYTES: usize = 256;
 
-/// Keys of programs begin with this byte or a higher one. The ledger has the others.
+/// The lowest byte with which a program's keys may begin. Lower first bytes are reserved for the
+/// ledger.
 pub(crate) const FIRST_KEY_BYTE: u8 = 2;
 
 /// The prefix of the keys of an object's members.
@@ -29,31 +36,36 @@ pub(super) const MEMBERS: &[u8] = &[0];
 /// The prefix of the keys under which an upgrade saves the old state.
 pub(crate) const SAVED: &[u8] = &[1];
 
-/// Keys and values. Copies share the bytes.
+/// A key or a value. Clones share the bytes.
 pub(crate) type Bytes = Arc<[u8]>;
 
 /// A key of an object's state, and its value.
 pub type StateEntry = (Vec<u8>, Vec<u8>);
 
-/// All objects' states: object ‖ key → value. A copy costs nothing and stays as it is.
+/// The states of all objects, as a map from object ‖ key to value. A clone is cheap, and is not
+/// affected by later changes.
 pub(crate) type States = Map;
 
-/// New values by object ‖ key, none for those that are gone.
+/// A set of changes, as a map from object ‖ key to the new value. `None` deletes the row.
 pub(crate) type Changes = BTreeMap<Bytes, Option<Bytes>>;
 
-/// Behind the ledger's keys and before all of a program's own. `base`: what all of them begin with.
+/// Returns a key that sorts after the ledger's keys for an object and before all of its program's
+/// keys. `base` is the prefix that all those keys share.
 pub(crate) fn before_own(base: &[u8]) -> Vec<u8> {
     [base, SAVED, &[u8::MAX; MAX_KEY_BYTES]].concat()
 }
 
-/// Behind all of a program's keys that begin with `prefix`.
-pub(super) fn behind_all(prefix: &[u8]) -> Vec<u8> {
+/// Returns a key that sorts after all program keys that begin with `prefix`.
+pub(super) fn after_all(prefix: &[u8]) -> Vec<u8> {
     [prefix, &[u8::MAX; MAX_KEY_BYTES + 1]].concat()
 }
 
-/// The first row that is left of `stored` after `changes`, and how many removed ones come before
-/// it. Both run in the same direction, in which an earlier key compares as `earlier`. The search
-/// ends at the first key that is not within it.
+/// Finds the next row in a search over the `stored` rows, as if the uncommitted `changes` had been
+/// applied to them. Also returns how many deletions in `changes` it has skipped on the way.
+///
+/// Both iterators must run in the same direction, which `earlier` names: pass `Less` for ascending
+/// keys, and `Greater` for descending keys. The search ends at the first key for which `is_within`
+/// is false.
 pub(super) fn nearest<'a>(
     stored: impl Iterator<Item = Row<'a>>,
     changes: impl Iterator<Item = (&'a Bytes, &'a Option<Bytes>)>,
@@ -83,8 +95,11 @@ pub(crate) fn full_key(object: &Address, key: &[u8]) -> Vec<u8> {
     [&object.0[..], key].concat()
 }
 
-/// The key of one of the ledger's own rows, under the address of zeros. `kind` is the letter in the
-/// table of the module that owns the row.
+/// Builds the key of one of the ledger's own rows: the all-zero address, the byte `kind`, and then
+/// `parts`. No object has that address, so these keys cannot collide with a program's.
+///
+/// `kind` is a letter that identifies the type of row, such as `b'g'` for gas. Each module lists
+/// its letters in its header.
 pub(super) fn ledger_key(kind: u8, parts: &[&[u8]]) -> Bytes {
     let mut key = SmallVec::<[u8; 128]>::from_slice(&[0; 32]);
     key.push(kind);
@@ -92,7 +107,7 @@ pub(super) fn ledger_key(kind: u8, parts: &[&[u8]]) -> Bytes {
     key[..].into()
 }
 
-/// Enters changes. Returns their keys.
+/// Applies changes without any quota accounting, and returns their keys.
 pub(crate) fn apply(states: &mut States, changes: Changes) -> Vec<Bytes> {
     let mut keys = Vec::new();
     for (key, value) in changes {
@@ -102,7 +117,7 @@ pub(crate) fn apply(states: &mut States, changes: Changes) -> Vec<Bytes> {
     keys
 }
 
-/// A value that the ledger has written.
+/// Decodes a value that the ledger itself has written.
 pub(super) fn decode<T: Canonical>(bytes: &[u8]) -> Option<T> {
     T::from_bytes(bytes, bytes.len()).ok()
 }

@@ -1,9 +1,9 @@
-//! The objects of a shard that has stopped for good, and how they move to the shards of a new
-//! genesis (`docs/internals/restart.md`).
+//! Moves the objects of a permanently stopped shard to the shards of a new genesis
+//! (`docs/internals/restart.md`). The new shards that replace one old shard are its *children*.
 //!
-//! Only the rows that hold facts move. Those that follow from them, such as usages and turns, are
-//! computed again. Those that belong to the old network's time or signatures, such as lanes,
-//! budgets and debts, are dropped.
+//! Rows that can be derived from others, such as storage usages and the order of the queues, are
+//! not copied but computed again. Rows that are tied to the old network's time or signatures, such
+//! as lanes, budgets and records of recent gas use, are dropped.
 
 use super::charges;
 use super::creation::no_owner;
@@ -38,14 +38,14 @@ pub struct Stopped {
 pub struct Inheritance {
     /// The new shard.
     pub shard: ShardAddress,
-    /// Its rows, ascending by key.
+    /// The shard's object rows, ascending by key.
     pub rows: Vec<StateEntry>,
-    /// The money that its registry holds for deposits and gas. It has to come from the account of
-    /// the old registry.
+    /// The money that the new shard's registry holds for deposits and gas. It must be taken from
+    /// the account of the old registry.
     pub held: Amount,
 }
 
-/// The fee has fallen so far that somebody's gas no longer fits a balance.
+/// The new fee is so low that a converted gas balance would overflow.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "at the new fee, a holder of gas in shard {0} would have more than 2^64 - 1 gas: choose a \
@@ -54,7 +54,7 @@ pub struct Inheritance {
 pub struct TooMuchGas(ShardAddress);
 
 impl Stopped {
-    /// The objects of the ledger that `header` commits to.
+    /// Takes the objects of `ledger`, which must be the state that `header` commits to.
     #[must_use]
     pub fn new(ledger: &ShardLedger, header: &SnapshotHeader) -> Stopped {
         let mut live = ledger.live_objects().clone();
@@ -69,7 +69,7 @@ impl Stopped {
         (done.ran, done.gas_fees)
     }
 
-    /// The position of the last entry that has run.
+    /// Returns the position of the last log entry that has run.
     #[must_use]
     pub fn position(&self) -> u64 {
         self.live.ran
@@ -81,8 +81,8 @@ impl Stopped {
         queue::take_waiting(&mut self.live.states)
     }
 
-    /// Makes sure that an object never sends a message with this number, because a lost entry of
-    /// the log has done so.
+    /// Ensures that an object never again sends a message with this number, because a lost log
+    /// entry has already used it.
     pub fn skip_message(&mut self, object: &Address, number: Seq) {
         if self.live.has(object) {
             let mut counters = queue::counters(&self.live.states, object);
@@ -91,11 +91,11 @@ impl Stopped {
         }
     }
 
-    /// Divides the objects among the shards of `level` below this one, whose genesis has `limits`.
-    /// `waiting` has the messages and replies that each new shard delivers first.
+    /// Divides the objects among this shard's children at `level`. `limits` are those of the new
+    /// genesis. `waiting` has the messages and replies that each new shard delivers first.
     ///
     /// # Errors
-    /// [`TooMuchGas`].
+    /// [`TooMuchGas`] if a gas balance overflows at the new fee.
     pub fn divide(
         &self,
         level: u8,
@@ -116,13 +116,14 @@ impl Stopped {
                 .or_default()
                 .insert(records::instance_key(&registry_of(home), &table).into(), row);
         }
-        // A network that has never run an entry is still paused from its own start.
+        // If this network is itself a restart and has never run an entry, keep the time at which
+        // its predecessor stopped.
         let paused_us =
             queue::paused_us(&self.live.states).unwrap_or(self.live.time_us().max(self.cut_us));
         let mut unshared = self.live.balance(&self.live.registry);
         let mut inheritances = Vec::new();
-        // The first child comes last, because it gets whatever the old registry holds beyond the
-        // claims of the others.
+        // Handle the first child last, because its registry gets all the money that is left after
+        // the other children's deposits and gas.
         while let Some((shard, mut changes)) = children.pop_last() {
             changes.extend(queue::arrivals(
                 Epoch(0),
@@ -131,8 +132,11 @@ impl Stopped {
             ));
             changes.insert(queue::paused_key(), Some(paused_us.to_bytes().into()));
             let mut states = settle(shard, limits, changes);
-            let held =
-                if children.is_empty() { unshared } else { whole_claims(&mut states, limits) };
+            let held = if children.is_empty() {
+                unshared
+            } else {
+                round_and_sum_claims(&mut states, limits)
+            };
             unshared = unshared
                 .checked_sub(held)
                 .expect("the old registry has held all deposits and the price of all gas");
@@ -147,7 +151,7 @@ impl Stopped {
         Ok(inheritances)
     }
 
-    /// Adds a row to the children that get it, if any.
+    /// Adds a row to the children that inherit it. Derived and obsolete rows go to none.
     fn move_row(
         &self,
         full: &[u8],
@@ -184,7 +188,8 @@ impl Stopped {
         {
             let home = if holder.is_object() { holder.shard(level) } else { first_child };
             match kind {
-                // The registry inherits the quotas of objects whose owners have gone.
+                // When an object is removed after its owner is gone, its quota passes to the
+                // registry. The first child's registry takes that quota over.
                 b'u' if holder == self.live.registry => {
                     put(
                         first_child,
@@ -205,7 +210,8 @@ impl Stopped {
         Ok(())
     }
 
-    /// The gas that costs as much under the new limits as `gas` did under the old ones.
+    /// Converts a gas balance so that it is worth as much money at the new fee as it was at the old
+    /// one.
     fn repriced(&self, gas: Gas, limits: &Limits) -> Result<Gas, TooMuchGas> {
         let (old_fee, new_fee) = (u128::from(self.live.limits.fee().0), u128::from(limits.fee().0));
         let convert = |gas: u64| {
@@ -221,7 +227,7 @@ fn split_address(bytes: &[u8]) -> Option<(Address, &[u8])> {
     bytes.split_first_chunk().map(|(address, rest)| (Address(*address), rest))
 }
 
-/// The ledger's rows of one kind that belong to a holder, each with that holder.
+/// Returns the ledger's per-holder rows of one kind, each with its holder.
 fn by_holder<T: Canonical + Default>(states: &States, kind: u8) -> Vec<(Address, T)> {
     let prefix = ledger_key(kind, &[]);
     let holder = |key: &[u8]| key.get(prefix.len()..)?.try_into().ok().map(Address);
@@ -231,15 +237,16 @@ fn by_holder<T: Canonical + Default>(states: &States, kind: u8) -> Vec<(Address,
         .collect()
 }
 
-/// Builds a new shard's states from its rows, and adds the rows that follow from them.
+/// Builds a new shard's states from its inherited rows, and computes the derived rows.
 fn settle(shard: ShardAddress, limits: &Limits, changes: Changes) -> States {
     let storage =
         Storage { table: built_in(shard), registry: registry_of(shard), prices: limits.prices };
     let mut states = States::new();
     charges::enter(&storage, &mut states, changes);
 
-    // A program without a publisher is deleted when its last object goes, so it must not stay in a
-    // shard that has none.
+    // Every child gets a copy of every program. A program without a publisher is normally deleted
+    // when its last object is removed. If this child has no object of that program, that would
+    // never happen, so delete the program here.
     let prefix = records::program_prefix(&storage.registry);
     let programs =
         states.with_prefix(&prefix).filter_map(|(key, _)| key.last_chunk().copied().map(Digest));
@@ -249,8 +256,9 @@ fn settle(shard: ShardAddress, limits: &Limits, changes: Changes) -> States {
         .collect();
     abandoned.iter().for_each(|key| states.set(key, None));
 
-    // Nobody has paid for the copies of programs and for the old table, so their holders get units
-    // without a deposit.
+    // Some rows are new and have no quota behind them: the extra copies of programs, and the old
+    // built-in table, which becomes an ordinary object. Give their holders the missing storage
+    // units without a deposit.
     for (holder, usage) in by_holder::<Usage>(&states, b'b') {
         if storage.prices.is_some() && !storage.is_built_in(&holder) {
             let quota = size::quota(&states, &holder);
@@ -266,9 +274,12 @@ fn settle(shard: ShardAddress, limits: &Limits, changes: Changes) -> States {
     states
 }
 
-/// The deposits and the price of the gas in `states`. Money cannot be divided below a base unit, so
-/// the holders of gas lose less than one base unit's worth between them.
-fn whole_claims(states: &mut States, limits: &Limits) -> Amount {
+/// Returns the money that a registry must hold for the deposits and the gas in `states`.
+///
+/// The total price of the gas may include a fraction of a base unit, which no account can hold. So
+/// this removes just enough gas from the balances to drop that fraction. Together, the holders lose
+/// less than one base unit's worth.
+fn round_and_sum_claims(states: &mut States, limits: &Limits) -> Amount {
     const UNIT: u128 = FEE_GAS as u128;
     let (holders, fee) = (by_holder::<Gas>(states, b'g'), u128::from(limits.fee().0));
     let price: u128 =

@@ -1,9 +1,10 @@
-//! The limits on a module's structure. They are checked before it is compiled, in one pass that
-//! allocates next to nothing.
+//! The limits on a module's structure. They are checked before the module is compiled, in one pass
+//! that allocates almost nothing.
 //!
-//! Within them, compiling takes time and memory in proportion to the module's length, and no
-//! instruction does more than a few steps for its fuel. Without them it is easy to do worse: with
-//! multiple results, a branch of two bytes compiles to 32 copies.
+//! Within these limits, compiling takes time and memory in proportion to the module's length, and
+//! no instruction does much more work than its fuel pays for. Without them, a small module could be
+//! very expensive. For example, if a block could have multiple results, a branch instruction of two
+//! bytes could compile to 32 copy instructions.
 
 use super::defect::Defect;
 pub use smt_types::registry::MAX_MODULE_BYTES;
@@ -17,12 +18,13 @@ pub(super) const PAGES_MAX: u32 = 128;
 /// Most entries of a module's table of functions, and of all its element segments together.
 pub(super) const ELEMENTS_MAX: u32 = 10_000;
 
-/// Most blocks inside each other. A `match` compiles to one for each arm, and a program may have
-/// 256 methods.
+/// The deepest allowed nesting of blocks. A `match` compiles to one nested block per arm, and a
+/// program may have 256 methods.
 const NESTING_MAX: u32 = 512;
 
-/// Most functions: so many, or one for every [`FUNCTION_BYTES`] of the module. Even an empty one
-/// takes memory, which the length has to pay for.
+/// A module may have this many functions, or one for every [`FUNCTION_BYTES`] of its length if that
+/// is more. Storage is charged by a module's length, but even an empty function takes memory.
+/// Without this limit, many tiny functions would take more memory than was paid for.
 const FUNCTIONS_MAX: u32 = 2_048;
 const FUNCTION_BYTES: u64 = 128;
 
@@ -32,13 +34,16 @@ const ALL_LOCALS_MAX: u32 = 65_536;
 const IMPORTS_MAX: u32 = 64;
 const EXPORTS_MAX: u32 = 16;
 
-/// Most types, globals, element segments and data segments, each.
+/// The limit that applies separately to the numbers of types, globals, element segments and data
+/// segments.
 const ITEMS_MAX: u32 = 512;
 
-/// Fuel of starting an instance: for each page of its memory, the same as `memory.grow` takes.
+/// The fuel that starting an instance costs for each page of its memory. `memory.grow` has the same
+/// price.
 pub(super) const PAGE_FUEL: u64 = 4_096;
 
-/// The same for each function, global or segment, and for each element.
+/// The fuel that starting an instance costs for each function, global or segment, and for each
+/// table element.
 const ITEM_FUEL: u64 = 16;
 const ELEMENT_FUEL: u64 = 2;
 
@@ -51,7 +56,8 @@ pub(super) struct Structure<'a> {
     pub(super) description: Option<&'a [u8]>,
     /// Fuel of starting an instance.
     pub(super) start_fuel: u64,
-    /// Each call needs a new instance.
+    /// Whether the module can change state that `sandbox.rs` does not restore when it reuses an
+    /// instance. If so, each call needs a new instance.
     pub(super) prevents_reset: bool,
     functions_max: u32,
     elements: u64,
@@ -74,7 +80,8 @@ impl<'a> Structure<'a> {
             "Split the program, or use fewer libraries",
         )?;
         let functions_max = FUNCTIONS_MAX.max(u32::try_from(length / FUNCTION_BYTES).unwrap_or(0));
-        // Each instance gets a copy of the data.
+        // Each instance gets a copy of the module's data, so the fuel for starting one grows with
+        // the module's length.
         let mut structure =
             Structure { start_fuel: length / 2, functions_max, ..Structure::default() };
         for payload in Parser::new(0).parse_all(bytes) {
@@ -188,7 +195,8 @@ impl<'a> Structure<'a> {
         Ok(())
     }
 
-    /// Things that each instance has to set up.
+    /// Checks the number of items in a section, and adds the fuel that each instance needs to set
+    /// them up.
     fn items(&mut self, count: u32, max: u32, what: &str, advice: &str) -> Result<(), Defect> {
         at_most(count, max, what, advice).map(|count| self.add(count, ITEM_FUEL))
     }
@@ -198,8 +206,8 @@ impl<'a> Structure<'a> {
     }
 }
 
-/// Module and name of each import, as far as the bytes can be read. For tools, which explain why a
-/// module is refused.
+/// Returns the module and name of each import, as far as the bytes can be parsed. Tools use this to
+/// explain why a module is refused.
 #[must_use]
 pub fn imports(bytes: &[u8]) -> Vec<(&str, &str)> {
     let section =
@@ -218,7 +226,7 @@ pub fn imports(bytes: &[u8]) -> Vec<(&str, &str)> {
 const MULTI_VALUE: &str = "Compile it without multi-value";
 
 /// Checks a function. Returns the number of its locals, and whether one of its instructions
-/// prevents a reset.
+/// prevents reusing an instance.
 fn function(body: &FunctionBody<'_>) -> Result<(u64, bool), Defect> {
     let mut locals = 0u64;
     for group in body.get_locals_reader()? {
@@ -264,7 +272,8 @@ fn prevents_reset(operator: &Operator<'_>) -> bool {
     )
 }
 
-/// Returns `count`, unless it is above `max`.
+/// Returns `count` if it is at most `max`, and otherwise a defect that names `what` and gives
+/// `advice`.
 pub(super) fn at_most(
     count: impl TryInto<u64>,
     max: impl TryInto<u64>,

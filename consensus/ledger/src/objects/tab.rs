@@ -1,4 +1,7 @@
-//! Keeps the item that is running within what its payer can cover.
+//! Limits the gas of a running log item to what its payer can cover.
+//!
+//! *Postage* is the gas that a call pays in advance for the messages that it sends, and for their
+//! replies.
 
 use super::call::Called;
 use super::failure::refuse;
@@ -10,13 +13,14 @@ use smt_consensus::budget::Cost;
 use smt_types::credit::Credit;
 use smt_types::gas::{REPLY_GAS, Shortage};
 
-/// Who pays for an item, and how much at most.
+/// The payer of a log item, and the most gas that the item may cost.
 #[derive(Clone, Debug)]
 pub(super) struct Tab {
     pub(super) purse: Purse,
-    /// The gas that a fee or postage has paid for. It is spent first.
+    /// The gas that was paid in advance, through a payment's fee or as postage. It is spent before
+    /// any gas from the purse.
     pub(super) prepaid: u64,
-    /// The most that a call may cost beyond that, and succeed.
+    /// The most gas that a successful call may cost on top of `prepaid`.
     pub(super) allowance: u64,
     pub(super) shortage: Shortage,
 }
@@ -27,7 +31,8 @@ impl Tab {
         Tab { purse, prepaid, allowance, shortage }
     }
 
-    /// The call as it is if it is paid for, and otherwise as a failure.
+    /// Returns the call unchanged if this tab covers its gas or it has already failed. Otherwise
+    /// turns it into a failure.
     pub(super) fn admit(&self, states: &States, called: Called) -> Called {
         let bytes =
             usage::of_call(&called).saturating_add(usage::of_changes(states, &called.changes));
@@ -42,13 +47,15 @@ impl Tab {
     }
 }
 
-/// The gas that a call pays in advance for its messages and their replies. A payment's fee covers
-/// both.
+/// Returns the gas that a call pays in advance for its messages and their replies. Messages with
+/// money are left out, because their fee covers both.
 pub(super) fn postage(called: &Called) -> u64 {
     let unpaid =
         called.notes.sent.iter().filter(|credit| !credit.has_money() && !credit.is_reply());
     let messages = unpaid.map(Credit::gas).map(|gas| gas.saturating_add(REPLY_GAS));
-    // A payment that calls no program is answered at once, and may not even have cost a fee.
+    // If the program asks for the reply to a payment that calls no program, that reply is queued at
+    // once. The payment may have cost no fee, because its amount may be 0. So charge for the reply
+    // here.
     let is_reply = |request: &Request| matches!(request, Request::Schedule(queued) if matches!(queued.source, Source::Reply(_)));
     let replies =
         called.requests.iter().filter(|(_, request)| is_reply(request)).map(|_| REPLY_GAS);

@@ -1,18 +1,27 @@
-//! What an upgrade means for tables: which keys stay readable, which indexes it builds, and which
-//! entries it deletes.
+//! How an upgrade affects a program's tables: which keys stay readable, which indexes it builds,
+//! and which state entries it deletes.
 //!
-//! The program maintains its indexes as ordinary entries. The ledger knows only where they lie:
-//! behind the field's name, a zero byte, [`INDEX`], the index's name and another zero byte.
+//! The program maintains its indexes as ordinary entries of its state. The ledger knows only their
+//! key prefix, which is the field's name, a zero byte, [`INDEX`], the index's name and another zero
+//! byte.
+//!
+//! The ledger finds the indexes to build by comparing the descriptions of the two versions. So an
+//! upgrade that keeps its indexes copies no state. For this to work, the description must define an
+//! index completely, which is why an index can consist only of a row's fields.
 
 use super::data_type::{Named, Type};
 use super::description::{Description, Field, Index, UPGRADE};
 
-/// The byte after `field\0` in the entries of indexes. No row's key begins with it.
+/// The byte that follows the field's name and the zero byte in the key of an index entry. No key of
+/// a table row begins with this byte, so rows and index entries cannot collide.
 pub const INDEX: u8 = 0xff;
 
-/// The method that fills an index: `(prefix: bytes, cursor: bytes) -> bytes or null`. It gets an
-/// empty cursor first, then the one that it has returned, until it returns null. Descriptions do
-/// not list it, so only the ledger can call it.
+/// The id of the method that fills an index, with the signature
+/// `(prefix: bytes, cursor: bytes) -> bytes or null`.
+///
+/// The ledger first calls it with an empty cursor. Each call returns the cursor for the next call,
+/// or null when the index is complete. Descriptions do not list the method, so only the ledger can
+/// call it.
 pub(super) const FILL_INDEX: u32 = 0xFFFF_FF10;
 
 impl Field {
@@ -26,7 +35,8 @@ impl Field {
         self.indexes.iter().find(|index| index.name == name)
     }
 
-    /// Why this table cannot find the rows that `old` has stored.
+    /// Returns why this table's keys are incompatible with the rows that `old` has stored, or
+    /// `None` if they are compatible.
     pub(super) fn key_misfit(&self, old: &Field) -> Option<String> {
         let (was, now) = (old.key.as_ref()?, self.key.as_ref()?);
         if old.key_fields != self.key_fields {
@@ -51,8 +61,8 @@ impl Field {
 }
 
 impl Description {
-    /// The indexes that an upgrade from `old` must build: new and changed ones of the tables that
-    /// `old` has too.
+    /// Returns the indexes that an upgrade from `old` must build. These are the new and changed
+    /// indexes of tables that both versions have.
     pub fn built_indexes<'a>(
         &'a self,
         old: &'a Description,
@@ -70,14 +80,15 @@ impl Description {
         old.indexes_unless(self, |_, _| true)
     }
 
-    /// Whether an upgrade from `old` runs code of this version. That can fail, so the state is
-    /// saved first.
+    /// Returns whether an upgrade from `old` runs this version's code, to convert state or to build
+    /// an index. Such code can fail, so the upgrade saves the state first.
     #[must_use]
     pub fn converts(&self, old: &Description) -> bool {
         self.method(UPGRADE).is_some() || self.built_indexes(old).next().is_some()
     }
 
-    /// The prefixes of all entries that an upgrade from `old` deletes in the end.
+    /// Returns the key prefixes of the fields and indexes that `old` has and this version lacks.
+    /// The last step of an upgrade deletes their entries.
     pub(super) fn obsolete(&self, old: &Description) -> Vec<Vec<u8>> {
         let fields = self.dropped(old).map(|name| [name.as_bytes(), &[0]].concat());
         fields
@@ -85,8 +96,8 @@ impl Description {
             .collect()
     }
 
-    /// Its indexes of the tables that both versions have, except for those whose namesake in
-    /// `other` is alike.
+    /// Returns this version's indexes on tables that `other` has too. An index is left out if
+    /// `other` has one of the same name for which `is_alike` holds.
     fn indexes_unless<'a>(
         &'a self,
         other: &'a Description,
@@ -105,9 +116,10 @@ impl Description {
     }
 }
 
-/// Whether each key of the old type is a key of the new one, with the same bytes. This is stricter
-/// than the rule for values: an appended field would change the bytes under which a row is looked
-/// up.
+/// Returns whether each key of the old type is also a key of the new type, with the same bytes.
+///
+/// This is stricter than the rule for values, which lets a struct gain optional fields. In a key,
+/// such a field would change the bytes under which a stored row is looked up.
 fn keeps_keys(old: &Type, new: &Type) -> bool {
     match (old, new) {
         (Type::Plain(was), Type::Plain(now)) => {

@@ -165,7 +165,7 @@ impl World {
                 live::Done::default(),
             );
             self.live.queues(&mut done).count(&registry, |counters| counters.receive(price));
-            self.live.queues(&mut done).keep_turn(&holder);
+            self.live.queues(&mut done).refresh_turn(&holder);
             *endowed += price.0;
         }
     }
@@ -427,18 +427,18 @@ fn what_does_not_fit_is_refused_with_advice() {
 }
 
 #[test]
-fn a_rehearsal_shows_the_state_after_an_upgrade() {
+fn a_preview_shows_the_state_after_an_upgrade() {
     let mut world = World::new(Rules::OBJECTS);
     let room = room(&mut world, 100);
     let state = world.live.entries(&room, &[], usize::MAX);
     let modules = [module("chat"), module("chat2")];
-    let tried = rehearse([&modules[0], &modules[1]], state, Rules::OBJECTS, 0).unwrap();
+    let tried = preview_upgrade([&modules[0], &modules[1]], state, Rules::OBJECTS, 0).unwrap();
     assert_eq!(
         tried.state.iter().filter(|(key, _)| key.starts_with(b"profiles\0\x06")).count(),
         101
     );
     assert!(
-        rehearse([&modules[1], &modules[0]], tried.state, Rules::OBJECTS, 0).is_err(),
+        preview_upgrade([&modules[1], &modules[0]], tried.state, Rules::OBJECTS, 0).is_err(),
         "no way back"
     );
 }

@@ -5,17 +5,16 @@ use super::call::{Call, Context, Shard};
 use super::live::{Done, LiveObjects};
 use super::records::PART_BYTES;
 use super::registry::RegistryMethod;
-use super::rehearsal::program_hash;
 use super::state::States;
+use super::upgrade_preview::program_hash;
 use ciborium::Value;
 use smt_types::operation::{Failure, Outcome};
 use smt_types::{Address, Digest, Limits, Rules, ShardAddress};
 
-/// The caller of everything: the address of a key.
+/// The address of the key that makes all calls.
 const OWNER: Address = Address([2; 32]);
 
-/// The only shard of a network without prices, in which one key calls objects directly. A copy
-/// costs nothing.
+/// A test shard without a log or prices, in which one key calls objects directly. A clone is cheap.
 #[derive(Clone, Debug)]
 pub struct Trial {
     pub(super) live: LiveObjects,
@@ -24,7 +23,7 @@ pub struct Trial {
     pub budget_fuel: u64,
 }
 
-/// What came of a call, and its fuel.
+/// The outcome of a call, and the fuel that it used.
 pub type Tried = (Outcome, u64);
 
 impl Default for Trial {
@@ -45,7 +44,7 @@ fn bytes(bytes: &[u8]) -> Value {
 }
 
 impl Trial {
-    /// Calls a method with all the fuel that it may have, and enters its changes.
+    /// Calls a method with the most fuel that it may have, and applies its changes.
     pub fn call(&mut self, object: Address, method: u32, arguments: &[u8]) -> Tried {
         self.ordinal = self.ordinal.saturating_add(1);
         let context =
@@ -55,7 +54,7 @@ impl Trial {
         self.budget_fuel = called.budget_fuel();
         self.live.apply(called.changes);
         for (object, request) in &called.requests {
-            self.live.queues(&mut Done::default()).grant(object, request);
+            self.live.queues(&mut Done::default()).apply_request(object, request);
         }
         (called.outcome, called.fuel)
     }
@@ -64,13 +63,13 @@ impl Trial {
         self.call(self.live.registry, method as u32, &answer(arguments).unwrap_or_default())
     }
 
-    /// Uploads the parts of a module. Returns what publishes it.
+    /// Uploads the parts of a module. Returns a closure that publishes the module.
     pub fn upload(&mut self, module: &[u8]) -> impl Fn(&mut Trial) -> Tried + use<> {
         let (program, parts) = (program_hash(module), module.chunks(PART_BYTES).zip(0u32..));
         let count =
             Value::from(parts.clone().last().map_or(0, |(_, number)| number.saturating_add(1)));
         for (part, number) in parts {
-            // If a part is refused, publishing fails.
+            // The result can be ignored, because publishing fails later if a part was refused.
             drop(self.registry(
                 RegistryMethod::Upload,
                 &[bytes(&program.0), number.into(), bytes(part)],

@@ -1,23 +1,24 @@
 //! Runs the upgrades that convert an object's state.
 //!
 //! A conversion can take longer than one operation may, so it is done in steps, each an item of the
-//! log. The old state is kept until it has succeeded:
+//! log. A copy of the old state is kept until the conversion has succeeded:
 //!
 //! ```text
-//! Save ─→ Index ─→ Convert ─→ Clear        getters: old state and program until conversion is done, then the new ones
+//! Save ─→ Index ─→ Convert ─→ Clear
 //!           └─────────┴ fails ─→ Undo ─→ Restore ─→ Clear
 //! ```
 //!
-//! Operations wait until `Clear`. The saved state has the same keys behind a byte 1, which no
-//! program can write. The object's quota reserves space for it from the start, so only `Index` and
-//! `Convert` can find the storage full. Indexes come first, so that the program's own `upgrade`
-//! finds them complete.
+//! Getters see the old state and program until the conversion is done, and then the new ones.
+//! Operations wait until `Clear`. The saved copy has the same keys with the byte 1 in front, where
+//! no program can write. The object's quota reserves space for it from the start, so only `Index`
+//! and `Convert` can run out of storage. Indexes are built first, so that the program's own
+//! `upgrade` method finds them complete.
 //!
-//! The object's gas pays for the steps. If that runs out, the conversion is undone. The steps that
-//! only undo and delete go on without gas, because they cost less than the writes that have been
-//! paid for.
+//! The object's gas pays for the steps. If it runs out, the conversion is undone. The steps that
+//! only undo and delete continue without gas, because they cost less than the writes that have
+//! already been paid for.
 //!
-//! Removing an object also takes many entries, so it runs here as the step `Remove`.
+//! Removing an object also takes many log entries, so it runs here as the step `Remove`.
 
 use super::built_in::answer;
 use super::call::{BYTE_FUEL, CALL_FUEL, Call, Context, MAX_FUEL};
@@ -38,35 +39,38 @@ use smt_types::gas::CALL_GAS;
 use smt_types::{Address, Canonical, Digest};
 use std::io::Read;
 
-/// Steps of one upgrade that the sequencer puts into an entry.
+/// The number of steps of one upgrade that the sequencer puts into one log entry.
 pub(super) const ENTRY_STEPS: usize = 4;
 
 /// Fuel of copying or deleting an entry of a state.
 const MOVE_FUEL: u64 = 1_000;
 
-/// Most entries that are moved in one go.
+/// The most state entries that one step copies or deletes.
 const MOVE_MAX: usize = 1_000;
 
 /// Most scheduled calls that a step of a removal cancels.
 const CANCEL_MAX: usize = 64;
 
-/// Bytes that are copied in one go, about.
+/// The approximate limit on the bytes that one step copies.
 const MOVE_BYTES: usize = 256 << 10;
 
-/// Most calls of `upgrade`: enough for some five million entries.
+/// The most times that a program's `upgrade` method is called, which is enough for about five
+/// million entries.
 const CONVERT_MAX: u32 = 100_000;
 
-/// Longest answer of a program that fills an index: a key, with its head in CBOR.
+/// The longest answer of the method that fills an index, in bytes. The answer is a key with its
+/// CBOR head.
 const CURSOR_BYTES_MAX: u64 = MAX_KEY_BYTES as u64 + 3;
 
-/// The first byte of a program's keys.
+/// The lowest first byte of a program's own keys.
 const OWN: &[u8] = &[2];
 
-/// `upgrade` answers true when it is done.
+/// CBOR's `true`, which a program's `upgrade` method answers when it is done.
 const DONE: &[u8] = &[0xf5];
 
 impl LiveObjects {
-    /// The objects that are being upgraded, beginning behind that of the last step.
+    /// Returns the objects that are being upgraded, in round-robin order. The list starts after the
+    /// object that had the last step.
     pub(super) fn upgrading(&self) -> impl Iterator<Item = Address> {
         let last = self.states.get(turn_key(&self.registry).as_slice()).unwrap_or_default();
         let behind = |last: &[u8]| {
@@ -92,8 +96,9 @@ impl LiveObjects {
         else {
             return;
         };
-        // A stranger may have caused a removal, so its steps cost the sponsor nothing. Creating and
-        // filling the object has cost more.
+        // The steps of a removal cost no gas, because a stranger may have caused the removal. This
+        // cannot be abused, because creating and filling the object has cost more than removing it
+        // does.
         let prices = self.limits.prices.filter(|_| !instance.is_removed());
         done.tab = prices
             .map(|_| Tab::new(Purse::own(self.sponsor(&object)), 0, &self.states, context.time_us));
@@ -113,7 +118,7 @@ impl LiveObjects {
         if instance.upgrade.is_none() {
             changes.insert(upgrade_key(&self.registry, &object.0).into(), None);
         }
-        // Unless the step has deleted it.
+        // Write the updated record, unless the step has deleted it.
         changes
             .entry(instance_key(&self.registry, &object).into())
             .or_insert(Some(instance.to_bytes().into()));
@@ -129,6 +134,8 @@ impl LiveObjects {
         (changes, fuel.saturating_add(CALL_FUEL).saturating_add(bytes.saturating_mul(BYTE_FUEL)))
     }
 
+    /// Does the work of the upgrade's current step, and updates `instance` with the step that comes
+    /// next. Returns the changes to the state and their fuel.
     fn advance(
         &self,
         object: &Address,
@@ -173,8 +180,9 @@ impl LiveObjects {
             }
             Step::Remove => match self.delete(&object.0, &[]) {
                 changes if changes.is_empty() && heads(&self.states, object).next().is_none() => {
-                    // If an owner that is an object has gone first, the deposit stays with the
-                    // registry.
+                    // The storage and gas go to the object's creator, or failing that to its owner.
+                    // Either may be an object that has been removed already. If neither exists, the
+                    // deposit stays with the registry.
                     let mut heirs = instance.creator.into_iter().chain([instance.owner]);
                     let heir = heirs
                         .find(|heir| !heir.is_object() || self.has(heir))
@@ -221,6 +229,8 @@ impl LiveObjects {
         (changes, moved.saturating_add(bytes.saturating_mul(BYTE_FUEL)))
     }
 
+    /// Returns the step that follows saving the state. It builds the new or changed indexes if
+    /// there are any, and otherwise starts the conversion.
     fn first_conversion(&self, old: &Digest, new: &Digest) -> Step {
         let (Some(old), Some(new)) = (self.module(old), self.module(new)) else {
             return Step::Convert(0);
@@ -234,7 +244,8 @@ impl LiveObjects {
         )
     }
 
-    /// Calls the new program once: to fill an index, or its `upgrade`.
+    /// Calls the new program once, either to fill an index or to run its `upgrade` method. Rolls
+    /// the upgrade back if the call fails.
     fn convert(
         &self,
         object: &Address,
@@ -287,8 +298,10 @@ impl LiveObjects {
         (changes, fuel)
     }
 
-    /// Entries of a program's own under `from`, as they are to be under `to`; and the last of their
-    /// keys if there are more. `behind`: the last key that has been copied.
+    /// Returns the changes that copy the next batch of a program's entries from the prefix `from`
+    /// to the prefix `to`. `behind` is the last key copied so far, or empty at the start.
+    ///
+    /// Also returns the last key of this batch, or `None` if nothing was left to copy.
     fn copy(&self, from: &[u8], to: &[u8], behind: &[u8]) -> (Changes, Option<Vec<u8>>) {
         let first =
             if behind.is_empty() { [from, OWN].concat() } else { [from, behind, &[0]].concat() };
@@ -307,8 +320,8 @@ impl LiveObjects {
         (entries.into_iter().map(copy).collect(), last)
     }
 
-    /// Deletes entries of an object from `first` on: those that begin with it, or for [`OWN`] all
-    /// of the program's.
+    /// Returns the changes that delete the next batch of an object's entries whose keys begin with
+    /// `first`. If `first` is [`OWN`], all of the program's entries qualify.
     fn delete(&self, object: &[u8], first: &[u8]) -> Changes {
         let start = [object, first].concat();
         let prefix = if first == OWN { object } else { &start };
@@ -322,7 +335,7 @@ impl LiveObjects {
 /// The new program's answer and whether it has changed anything, or why it has failed.
 type Reply = Result<(Vec<u8>, bool), String>;
 
-/// The step that begins the next of these indexes.
+/// Returns the step that starts building the next of these indexes, or `Convert` if none is left.
 fn index(prefixes: Vec<Vec<u8>>, calls: u32) -> Step {
     if prefixes.is_empty() {
         Step::Convert(0)
@@ -352,7 +365,8 @@ fn fill(
     }
 }
 
-/// Calls the program's `upgrade`. Returns the next step, unless it is done.
+/// Calls the program's `upgrade` method once. Returns the next step, or `None` if the conversion is
+/// complete.
 fn migrate(calls: u32, run: impl FnOnce(u32, &[u8]) -> Reply) -> Result<Option<Step>, String> {
     match run(UPGRADE, &[0x80])? {
         (answer, _) if answer == DONE => Ok(None),

@@ -1,5 +1,5 @@
-//! Counts the bytes that an item takes from the shard's budget: all that replicas store or keep in
-//! memory because it has run.
+//! Counts the bytes that a log item takes from the shard's budget. They cover everything that
+//! replicas store or keep in memory because the item has run.
 
 use super::call::Called;
 use super::size::row_cost;
@@ -9,23 +9,29 @@ use smt_types::Canonical;
 use smt_types::log::Item;
 use smt_types::operation::{CALL_US, Notes};
 
-/// Bytes of a change beside its key and value, and of an outcome beside its answer.
+/// The overhead of a change on top of its key and value, and of an outcome on top of its answer, in
+/// bytes.
 const CHANGE_BYTES: u64 = 32;
 const OUTCOME_BYTES: u64 = 128;
 
-/// Least bytes of an operation, for each [`CALL_US`] until it expires. Its lane stays in memory for
-/// so long, so this bounds the lanes.
+/// The minimum bytes charged to an operation for each [`CALL_US`] that remains until it expires.
+///
+/// The row of the operation's lane must stay in memory until that expiry, to prevent a replay.
+/// Charging for the time lets the byte budget bound the number of such rows.
 const OPERATION_BYTES: u64 = 1 << 10;
 
-/// Bytes of the row that a credit becomes, beside the credit.
+/// The bytes of the key under which a credit is stored.
 const CREDIT_KEY_BYTES: usize = 64;
 
 fn length(bytes: &[u8]) -> u64 {
     u64::try_from(bytes.len()).unwrap_or(u64::MAX)
 }
 
-/// The bytes of the rows at `changed`. `states` had `rows` rows before; only the additional ones
-/// need room in maps and trie.
+/// Returns the bytes charged for the rows with the keys `changed`.
+///
+/// `rows` is the number of rows that `states` had before the change. It is needed because only
+/// added rows pay the fixed overhead of a row, since only they need new space in the maps and the
+/// trie.
 pub(super) fn of_rows(states: &States, changed: &[Bytes], rows: usize) -> u64 {
     let (fixed, mut changed) = (row_cost(0, 0), changed.iter().collect::<SmallVec<[_; 8]>>());
     changed.sort_unstable();
@@ -38,7 +44,7 @@ pub(super) fn of_rows(states: &States, changed: &[Bytes], rows: usize) -> u64 {
     changed.into_iter().map(bytes).fold(added.saturating_mul(fixed), u64::saturating_add)
 }
 
-/// About the same for changes that are not entered yet.
+/// Estimates the bytes that `changes` will be charged, before they are applied to `states`.
 pub(super) fn of_changes(states: &States, changes: &Changes) -> u64 {
     let bytes = |(key, value): (&Bytes, &Option<Bytes>)| {
         let cost = row_cost(key.len(), value.as_ref().map_or(0, |value| value.len()));
@@ -47,7 +53,8 @@ pub(super) fn of_changes(states: &States, changes: &Changes) -> u64 {
     changes.iter().map(bytes).fold(0, u64::saturating_add)
 }
 
-/// The bytes of a call's outcome and notes, and of its payments and messages on their way.
+/// Returns the bytes charged for a call's outcome and notes, and for transporting its payments and
+/// messages.
 pub(super) fn of_call(Called { outcome, notes, .. }: &Called) -> u64 {
     let outcome = match outcome {
         Ok(answer) => length(answer),
@@ -56,15 +63,17 @@ pub(super) fn of_call(Called { outcome, notes, .. }: &Called) -> u64 {
         }
     };
     let stored = if *notes == Notes::default() { 0 } else { length(&notes.to_bytes()) };
-    // The sender pays for the way there and back. So sending costs far more than delivering, and
-    // deliveries keep up.
+    // Charge the sender twice, for the message and for its reply. Sending then takes far more of
+    // the budget than delivering does, so objects cannot send messages faster than the shard
+    // delivers them.
     let sent = notes.sent.iter().filter(|credit| !credit.is_reply());
     let ways =
         sent.map(|credit| row_cost(CREDIT_KEY_BYTES, credit.to_bytes().len()).saturating_mul(2));
     ways.chain([outcome, stored]).fold(OUTCOME_BYTES, u64::saturating_add)
 }
 
-/// The least bytes of an item that has run at `time_us`.
+/// Returns the minimum bytes charged to an item that has run at `time_us`. Only operations have a
+/// minimum.
 pub(super) fn least(item: &Item, time_us: u64) -> u64 {
     item.signed().map_or(0, |signed| {
         let left_us = signed.operation.expires_us.saturating_sub(time_us);

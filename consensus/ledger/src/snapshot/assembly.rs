@@ -8,8 +8,8 @@ use crate::ledger::{CutParts, ShardLedger};
 use crate::objects::States;
 use smt_types::Address;
 
-/// The verified content of a snapshot, each account and row once. So it never holds more than the
-/// state that the head commits to.
+/// The verified content of a snapshot that is being fetched. It keeps each account and row only
+/// once, so it never holds more than the state that the head commits to.
 #[derive(Debug)]
 pub struct Assembly {
     coverage: Coverage,
@@ -18,13 +18,13 @@ pub struct Assembly {
 }
 
 impl Assembly {
-    /// Nothing but the head, which has been verified.
+    /// Starts an empty assembly. The caller must have verified `head`.
     #[must_use]
     pub fn new(head: Head) -> Assembly {
         Assembly { coverage: Coverage::new(head), accounts: Vec::new(), states: States::new() }
     }
 
-    /// What it has.
+    /// Returns which parts of the state have been received.
     #[must_use]
     pub fn coverage(&self) -> &Coverage {
         &self.coverage
@@ -41,8 +41,9 @@ impl Assembly {
         Ok(())
     }
 
-    /// Builds the ledger. `limits` and `fee_account`: those of the genesis. Cost: some microseconds
-    /// an account or row.
+    /// Builds the ledger, with the `limits` and `fee_account` of the genesis.
+    ///
+    /// Cost: a few microseconds per account or row.
     ///
     /// # Errors
     /// [`SnapshotError::Incomplete`] if chunks are missing.

@@ -1,4 +1,5 @@
-//! The unit in which accounts and objects travel: a part of one of the two tries, with its proof.
+//! The unit in which state sync transfers accounts and objects: a part of one of the two tries,
+//! with its proof.
 
 use crate::objects::StateEntry;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -11,14 +12,14 @@ pub const MAX_CHUNK_BYTES: usize = 6 << 20;
 /// The two large tries of a shard's state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub enum Tree {
-    /// The accounts. Its leaves are the accounts themselves.
+    /// The account trie, whose leaves are the accounts themselves.
     Accounts,
-    /// The rows of all objects. Its leaves are hashes of keys and values.
+    /// The trie over the rows of all objects, whose leaves are hashes of keys and values.
     Objects,
 }
 
 impl Tree {
-    /// Both.
+    /// Both tries.
     pub const ALL: [Tree; 2] = [Tree::Accounts, Tree::Objects];
 }
 
@@ -27,14 +28,14 @@ impl Tree {
 pub struct StateChunk {
     /// The trie.
     pub tree: Tree,
-    /// An encoded [`smt_trie::Chunk`]: the leaves, and their way to the root.
+    /// An encoded [`smt_trie::Chunk`], which has the leaves and their proof against the root.
     pub leaves: Vec<u8>,
     /// For objects, the row of each leaf, in the same order. Empty for accounts.
     pub rows: Bounded<StateEntry, CHUNK_ENTRIES_MAX>,
 }
 
 impl StateChunk {
-    /// Bytes of its leaves, keys and values.
+    /// Returns the total size of the chunk's leaves, keys and values, in bytes.
     #[must_use]
     pub fn bytes(&self) -> usize {
         let rows = self.rows.iter().flat_map(|(key, value)| [key.len(), value.len()]);

@@ -1,5 +1,8 @@
-//! Verifies chunks, in any order and from anybody, and tracks which parts of a state they cover. It
-//! keeps none of their content.
+//! Verifies the chunks of a snapshot, in any order and from any peer, and tracks which parts of the
+//! state they cover. It keeps none of their content.
+//!
+//! A *chunk* holds all leaves in one range of the account trie or the object trie. A *path* is a
+//! position in a trie's key space. The snapshot's *head* has the roots of both tries.
 
 use super::chunk::{StateChunk, Tree};
 use super::{Head, SnapshotError};
@@ -17,7 +20,7 @@ pub struct Coverage {
     objects: Spans,
 }
 
-/// What a verified chunk holds that no chunk before it did.
+/// The accounts and rows of a verified chunk that no earlier chunk contained.
 #[derive(Debug, Default)]
 pub struct Fresh<'a> {
     pub(super) accounts: Vec<(Address, Account)>,
@@ -25,7 +28,7 @@ pub struct Fresh<'a> {
 }
 
 impl Fresh<'_> {
-    /// Its size in bytes.
+    /// Returns the size of the new accounts and rows, in bytes.
     #[must_use]
     pub fn bytes(&self) -> usize {
         let rows = self.rows.iter().flat_map(|(key, value)| [key.len(), value.len()]);
@@ -34,7 +37,7 @@ impl Fresh<'_> {
 }
 
 impl Coverage {
-    /// Nothing but the head, which has been verified.
+    /// Starts with nothing covered. The caller must have verified `head`.
     #[must_use]
     pub fn new(head: Head) -> Coverage {
         let (parts, shard) = (&head.opening.parts, head.opening.certified.header.shard);
@@ -49,7 +52,7 @@ impl Coverage {
         &self.head
     }
 
-    /// The head alone.
+    /// Consumes the coverage and returns the head.
     #[must_use]
     pub fn into_head(self) -> Head {
         self.head
@@ -61,28 +64,28 @@ impl Coverage {
         self.spans(tree).count
     }
 
-    /// How much is covered of the trie that lacks most, in hundredths of its key space. Keys are
-    /// spread evenly.
+    /// Returns the covered percentage of the key space of whichever trie is less complete. Keys are
+    /// spread evenly, so this also measures progress.
     #[must_use]
     pub fn percent(&self) -> u8 {
         self.accounts.percent().min(self.objects.percent())
     }
 
-    /// The first path of a trie, and the depth of its root.
+    /// Returns the lowest path in a trie, and the depth of the trie's root.
     #[must_use]
     pub fn start(&self, tree: Tree) -> (KeyPath, u8) {
         let spans = self.spans(tree);
         (spans.start, spans.depth)
     }
 
-    /// The first path of a trie from `from` on that nothing covers; `None` if all behind is
-    /// covered.
+    /// Returns the first uncovered path of a trie at or after `from`, or `None` if the rest of the
+    /// trie is covered.
     #[must_use]
     pub fn missing(&self, tree: Tree, from: &KeyPath) -> Option<KeyPath> {
         self.spans(tree).missing(from)
     }
 
-    /// The first place that nothing covers; `None` if the state is complete.
+    /// Returns the first uncovered path and its trie, or `None` if the state is complete.
     #[must_use]
     pub fn first_missing(&self) -> Option<(Tree, KeyPath)> {
         Tree::ALL
@@ -90,10 +93,12 @@ impl Coverage {
             .find_map(|tree| Some((tree, self.missing(tree, &self.start(tree).0)?)))
     }
 
-    /// Verifies a chunk and counts it as covered; with `asked`, only one that covers that place.
+    /// Verifies a chunk, marks its range as covered, and returns its new content. If `asked` is
+    /// given, the chunk must cover that path of that trie.
     ///
     /// # Errors
-    /// [`SnapshotError`]. Nothing changes then, and the chunk's sender is at fault.
+    /// [`SnapshotError`] if the chunk is invalid. Nothing changes then, and the chunk's sender is
+    /// at fault.
     pub fn take<'a>(
         &mut self,
         chunk: &'a StateChunk,
@@ -138,7 +143,8 @@ impl Coverage {
 fn account(leaf: &ChunkEntry) -> Result<(Address, Account), SnapshotError> {
     let account =
         Account::from_bytes(&leaf.value, ACCOUNT_BYTES).map_err(|_| SnapshotError::Leaf)?;
-    // The header's supply is the trie's sum, so each balance has to be its leaf's.
+    // The header's supply is the sum of the trie's leaves, so each account's balance must equal its
+    // leaf's sum.
     if account.balance == Amount(leaf.sum) {
         Ok((Address(leaf.key), account))
     } else {
@@ -159,23 +165,25 @@ struct Spans {
     root: Root,
     depth: u8,
     start: KeyPath,
-    /// Where each part begins and ends. Parts that touch are joined.
+    /// The covered ranges, from start to end, where `None` is the end of the trie. Adjacent ranges
+    /// are merged.
     covered: BTreeMap<KeyPath, Option<KeyPath>>,
-    /// Leaves in them.
+    /// The number of leaves in the covered ranges.
     count: usize,
 }
 
 impl Spans {
-    /// For a trie whose keys all begin with `prefix`.
+    /// Starts tracking a trie whose keys all begin with `prefix`.
     fn new(root: Root, prefix: ShardAddress) -> Spans {
         let (depth, zeros) = (prefix.level(), KeyPath::new(&[0; 32]));
         let start = (0..depth)
             .fold(zeros, |path, at| path.with_trit(at, prefix.trit(at).unwrap_or_default()));
-        // An empty trie has no chunk.
+        // An empty trie has no chunks, so it is fully covered from the start.
         let covered = (root == Root::EMPTY).then_some((start, None)).into_iter().collect();
         Spans { root, depth, start, covered, count: 0 }
     }
 
+    /// Marks `span` as covered, and merges it with all covered ranges that it overlaps or touches.
     fn cover(&mut self, span: Span) {
         let Span { mut from, mut until } = span;
         let before_end =

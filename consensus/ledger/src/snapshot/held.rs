@@ -8,10 +8,11 @@ use smt_types::Epoch;
 use smt_types::cut::Decision;
 use smt_types::header::{CertifiedHeader, LinkChanges};
 
-/// Bytes of a leaf in a chunk, about.
+/// The approximate size of a leaf in a chunk, in bytes.
 const LEAF_BYTES: usize = 80;
 
-/// What is kept of a held cut beside the versions of its tries. A copy shares its rows.
+/// The data of a cut that is held for serving, apart from the versions of its tries. Clones share
+/// the object rows.
 #[derive(Clone, Debug)]
 pub struct Held {
     pub(super) epoch: Epoch,
@@ -19,28 +20,31 @@ pub struct Held {
     pub(super) links: LinkChanges,
     pub(super) history: History,
     pub(super) objects: Pinned,
-    /// Its accounts and rows.
+    /// The number of accounts and object rows in the cut.
     pub(super) leaves: usize,
-    /// Leaves and nodes that both tries had in memory when it was held.
+    /// The number of leaves and nodes that both tries had in memory when the hold began.
     pub(super) cells: usize,
 }
 
 impl Held {
-    /// Its epoch.
+    /// Returns the epoch of the cut.
     #[must_use]
     pub fn epoch(&self) -> Epoch {
         self.epoch
     }
 
-    /// Sorts its rows for chunks, and returns about how many bytes all chunks have. That takes
-    /// seconds for millions of rows, so call it on another thread, with a copy. Otherwise the first
-    /// chunk of objects takes as long.
+    /// Sorts the object rows into trie order, and returns the approximate size of all chunks in
+    /// bytes.
+    ///
+    /// Sorting millions of rows takes seconds, so call this on a clone in another thread. Otherwise
+    /// the first request for a chunk of objects has to do the sorting.
     #[must_use]
     pub fn prepare(&self) -> usize {
         self.leaves.saturating_mul(LEAF_BYTES).saturating_add(self.objects.bytes())
     }
 
-    /// The beginning of its snapshot. `certified` and `decision` are those of its epoch.
+    /// Returns the head of this cut's snapshot. `certified` and `decision` must belong to the cut's
+    /// epoch.
     #[must_use]
     pub fn head(&self, certified: CertifiedHeader, decision: Decision) -> Head {
         let opening = Opening { certified, parts: self.parts, links: self.links.clone() };

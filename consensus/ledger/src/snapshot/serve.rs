@@ -1,4 +1,5 @@
-//! Serves a snapshot: holds a cut, and reads its parts while later cuts are executed.
+//! Serves a snapshot for state sync. The ledger *holds* one cut, which keeps it readable while
+//! later cuts are executed, and reads chunks from it.
 
 use super::chunk::{StateChunk, Tree};
 use super::held::Held;
@@ -8,31 +9,33 @@ use crate::objects::Pinned;
 use smt_trie::{CHUNK_ENTRIES_MAX, KeyPath, Nodes as _, Trie, View, chunk_at};
 use smt_types::Bounded;
 
-/// Most leaves of a chunk if keys are spread evenly: about a millisecond to read from the trie.
+/// The most leaves in a chunk if keys are spread evenly. Reading them from the trie takes about a
+/// millisecond.
 const CHUNK_LEAVES: usize = 4096;
 
 /// Most bytes of a chunk's rows if they are spread evenly.
 const CHUNK_ROW_BYTES: usize = 2 << 20;
 
-/// The same if a program has chosen its keys so that they are not.
+/// The hard limit on the bytes of a chunk's rows. It matters if a program has chosen keys whose
+/// hashes lie close together in the trie.
 const CHUNK_ROW_BYTES_MAX: usize = 4 << 20;
 
 /// Most bytes of a leaf or an inner node of a trie.
 const CELL_BYTES: usize = 128;
 
-/// What the old versions of the tries may take for a held cut of any size.
+/// The memory that old versions of the tries may take while a cut of any size is held, in bytes.
 const VERSION_BYTES: usize = 512 << 20;
 
-/// What they may take in addition for each of its accounts and rows, because a larger state takes
-/// longer to fetch.
+/// The additional memory that old versions may take for each account and row of the held cut, in
+/// bytes. A larger state gets more, because it takes longer to fetch.
 const VERSION_BYTES_PER_LEAF: usize = 384;
 
 impl ShardLedger {
-    /// Keeps the newest cut readable from now on, instead of one held before. See
+    /// Keeps the newest cut readable, and releases any cut that was held before. See
     /// [`Held::prepare`].
     ///
     /// # Panics
-    /// If the next cut is being executed: the trie then has a part of it.
+    /// Panics if the next cut is being executed, because the trie then contains part of that cut.
     pub fn hold(&mut self) {
         assert!(!self.is_executing(), "cut {} is held while the next one is executed", self.epoch);
         self.release();
@@ -48,8 +51,8 @@ impl ShardLedger {
         });
     }
 
-    /// Lets the held cut go, and returns it: dropping it takes a moment for each row, which another
-    /// thread can spend.
+    /// Stops holding the cut and returns it. Dropping it takes time for each row, so the caller may
+    /// do that on another thread.
     pub fn release(&mut self) -> Option<Held> {
         let held = self.held.take()?;
         self.trie.prune(u64::MAX);
@@ -63,9 +66,11 @@ impl ShardLedger {
         self.held.as_ref()
     }
 
-    /// By how many bytes the tries have grown since the cut was held: old versions, and new leaves.
-    /// This is the one cost of a held cut that grows with time. Its rows cost no more than they did
-    /// when it was the newest.
+    /// Returns by how many bytes the tries have grown since the hold began, through old versions
+    /// and new leaves.
+    ///
+    /// This is the only cost of a held cut that grows with time. The held object rows take no more
+    /// memory than they did when their cut was the newest.
     #[must_use]
     pub fn held_bytes(&self) -> usize {
         self.held
@@ -80,7 +85,8 @@ impl ShardLedger {
         leaves.saturating_mul(VERSION_BYTES_PER_LEAF).saturating_add(VERSION_BYTES)
     }
 
-    /// The chunk of the held cut around a path; `None` if no cut is held, or that trie is empty.
+    /// Returns the chunk of the held cut that covers `path`, or `None` if no cut is held or the
+    /// trie is empty.
     #[must_use]
     pub fn held_chunk(&self, tree: Tree, path: &KeyPath) -> Option<StateChunk> {
         let held = self.held.as_ref()?;
@@ -98,13 +104,14 @@ impl ShardLedger {
         [self.objects.trie(), &self.trie].into_iter()
     }
 
+    /// Returns the number of leaves and inner nodes that both tries have in memory.
     fn cells(&self) -> usize {
         self.tries().map(Trie::stats).flat_map(|stats| [stats.leaves, stats.nodes]).sum()
     }
 }
 
-/// The first depth at which an even spread leaves no more than a chunk in a slot. `bytes`: those of
-/// all rows.
+/// Returns the smallest depth at which each subtree fits into one chunk, if keys are spread evenly.
+/// `bytes` is the size of all rows.
 fn slot(view: &View<'_>, mut bytes: usize) -> u8 {
     let (mut slot, mut leaves) = (view.root_depth(), view.len());
     while leaves > CHUNK_LEAVES || bytes > CHUNK_ROW_BYTES {
@@ -113,6 +120,8 @@ fn slot(view: &View<'_>, mut bytes: usize) -> u8 {
     slot
 }
 
+/// Returns the chunk of object rows that covers `path`. If the rows are too large for one chunk, it
+/// retries with half as many leaves.
 fn object_chunk(view: &View<'_>, pinned: &Pinned, path: &KeyPath) -> Option<StateChunk> {
     let (slot, mut leaves_max) = (slot(view, pinned.bytes()), CHUNK_ENTRIES_MAX);
     while leaves_max > 0 {

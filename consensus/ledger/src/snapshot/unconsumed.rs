@@ -1,5 +1,8 @@
-//! Credits on their way to an adjacent shard. A replica that takes over a state must be able to
-//! send them, however many they are.
+//! Transfers the credits that an adjacent shard has not consumed yet, as part of state sync.
+//!
+//! A replica that has fetched its shard's state must be able to send these credits to their
+//! destination, however many there are. The state commits only to the end of each outbox. Credits
+//! are stored in hash-chained *parcels*, so they are verified backwards from that end.
 
 use super::{Head, SnapshotError};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -10,24 +13,27 @@ use smt_types::header::CertifiedHeader;
 use smt_types::{Checker, ShardAddress, Succession};
 use std::ops::Range;
 
-/// What a replica has to know of one outbox, beside the state and the parcels themselves.
+/// What a syncing replica must know about one outbox, apart from the state and the parcels
+/// themselves.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Outbox {
-    /// The shard that it goes to.
+    /// The shard that the outbox's credits go to.
     pub destination: ShardAddress,
-    /// How many of its credits that shard has consumed. Nothing proves this number.
+    /// The number of credits that the destination has consumed. This number is not proven.
     pub consumed: u64,
-    /// The newest header up to the state's epoch that lists this outbox. There may be none if a
-    /// later one lists it.
+    /// The newest header, up to the state's epoch, that records a change of this outbox. It proves
+    /// the outbox's end to the destination. It may be `None` if a header after the state's epoch
+    /// records a change too.
     pub shown_by: Option<CertifiedHeader>,
 }
 
 impl Outbox {
-    /// Checks that the state of `head` has this outbox, and that the header is certified and shows
-    /// the same. Returns its backlog.
+    /// Checks that the state of `head` has this outbox. If `shown_by` is present, it must be
+    /// certified and record the same end of the outbox as the state. Returns the backlog of parcels
+    /// to fetch.
     ///
     /// # Errors
-    /// [`SnapshotError`].
+    /// [`SnapshotError`] if either check fails.
     pub fn verify(
         &self,
         head: &Head,
@@ -49,7 +55,7 @@ impl Outbox {
         Ok(Backlog { destination, consumed, descent: sent.into() })
     }
 
-    /// Its rows, without those of the parcels.
+    /// Returns the writes that store this outbox, without its parcels.
     #[must_use]
     pub fn writes(&self) -> Vec<Write> {
         adopt::outbox(self.destination, self.consumed, self.shown_by.as_ref())
@@ -72,16 +78,18 @@ impl Backlog {
         self.destination
     }
 
-    /// The numbers of the credits that have not been verified yet. The range is empty at the end.
+    /// Returns the numbers of the credits that have not been verified yet. The range is empty once
+    /// all are verified.
     #[must_use]
     pub fn missing(&self) -> Range<u64> {
         self.consumed..self.descent.count
     }
 
-    /// Verifies a stretch with the last of the missing credits.
+    /// Verifies a run of consecutive parcels, which must end with the newest missing credit.
     ///
     /// # Errors
-    /// [`SnapshotError::Outbox`] if it has anything else. Nothing has changed then.
+    /// [`SnapshotError::Outbox`] if the stretch contains any other parcel. The backlog is then
+    /// unchanged.
     pub fn take(&mut self, stretch: &Stretch) -> Result<(), SnapshotError> {
         let mut descent = self.descent;
         let taken =

@@ -1,5 +1,9 @@
-//! Batches of a committee that has closed (protocol.md 10.2). Their votes, locks and certificates
-//! are void. What is left of them is payments that no cut holds, and receipts for the others.
+//! The batches of a committee that has *closed*, that is, handed the shard over to its successor
+//! (protocol.md 10.2).
+//!
+//! The closed committee's votes, locks and certificates no longer count. Two tasks remain. Payments
+//! that are in no cut must be batched again, and those that are in a cut still need a *receipt*:
+//! applied records signed by a quorum (q).
 
 use super::settle::keep_applied;
 use super::{Certify, ClosedBatch};
@@ -14,6 +18,7 @@ use smt_types::message::{Ask, Message, NodeId};
 use smt_types::vote::Applied;
 use smt_types::{Bitmap, Digest, Epoch};
 
+/// Returns whether a payment in `passed` is named by some of `records`, but by fewer than a quorum.
 fn lacks_receipts(cx: &Cx<'_>, passed: &Bitmap, records: &[Applied]) -> bool {
     let signed_by =
         |least| Bitmap::at_least(passed.count(), least, records.iter().map(|record| &record.bits));
@@ -21,17 +26,20 @@ fn lacks_receipts(cx: &Cx<'_>, passed: &Bitmap, records: &[Applied]) -> bool {
 }
 
 impl Certify {
-    /// Starts anew for the next committee, whose first epoch is `open_epoch`. The queue and the
-    /// index stay.
+    /// Resets the state for the next committee, whose first epoch is `open_epoch`. The mempool and
+    /// the index are kept.
     pub(crate) fn begin_committee(&mut self, cx: &mut Cx<'_>, open_epoch: Epoch) {
-        let Certify { pool, index, flush_at, .. } = std::mem::take(self);
-        *self = Certify { pool, index, flush_at, open_epoch, ..Certify::default() };
+        let Certify { mempool, index, flush_at, .. } = std::mem::take(self);
+        *self = Certify { mempool, index, flush_at, open_epoch, ..Certify::default() };
         self.restore(cx);
     }
 
-    /// Queues the payments of a closed committee's batch that no cut holds: at its gateway at once,
-    /// elsewhere if that gateway seems gone. Only a replica that `has_voted` on the batch is
-    /// certain to have verified their signatures, so no other one takes them over.
+    /// Returns the payments of a closed committee's batch to the mempool, except those whose slots
+    /// a cut has already decided. The batch's gateway retries them at once. Other replicas retry
+    /// them after a delay, in case the gateway is gone.
+    ///
+    /// A replica adds the payments to its mempool only if it `has_voted` on the batch. Otherwise it
+    /// may never have verified the payers' signatures.
     pub(super) fn restore_closed(
         &mut self,
         cx: &mut Cx<'_>,
@@ -41,7 +49,9 @@ impl Certify {
     ) {
         let Batch { header, payments, .. } = batch;
         if header.gateway == cx.me().replica {
-            // No cut may be stamped above it, and a seat gives no stamp twice.
+            // Advance our clocks past the stamp of our own batch, because a replica must never
+            // issue a stamp twice. Restoring the newest cut may not have done so, since its stamp
+            // may be lower.
             cx.clocks.merge_within(cx.now, Limit::Own, Stamp::new(header.lamport, header.dense));
         }
         let wait = if header.gateway == cx.me().replica {
@@ -54,7 +64,7 @@ impl Certify {
             let (slot, id) = (payment.payment.slot(), payment.payment.id());
             if slot.seq < cx.ledger.cut_seq(&slot.payer) {
                 passed.set(index);
-            } else if let Some(pending) = self.pool.get_mut(&slot) {
+            } else if let Some(pending) = self.mempool.get_mut(&slot) {
                 pending.in_batch = false;
                 pending.not_before = pending.not_before.min(cx.now.saturating_add(wait));
                 cx.arm(wait, Timer::Pending(slot));
@@ -70,8 +80,8 @@ impl Certify {
         );
     }
 
-    /// An applied record that names another committee than this replica's. It is kept for receipts
-    /// if its batch is of that committee.
+    /// Handles an applied record of a committee other than the current one. The record is stored
+    /// for receipts if its batch belongs to that same committee.
     pub(crate) fn on_closed_applied(&mut self, cx: &mut Cx<'_>, applied: Applied) {
         cx.ignore(Ignored::OtherCommittee);
         let fits = |batch: &Batch| {
@@ -91,8 +101,8 @@ impl Certify {
         }
     }
 
-    /// Batches for whose applied records this replica asks. Nobody repeats them by himself any
-    /// more.
+    /// Returns requests for the closed batches that still lack applied records. They have to be
+    /// fetched, because peers no longer retransmit them.
     pub(crate) fn missing_receipts(&self) -> impl Iterator<Item = Missing> {
         self.closed
             .iter()
@@ -100,7 +110,7 @@ impl Certify {
             .map(|(digest, _)| (Ask::Batch(*digest), None))
     }
 
-    /// Sends all applied records of a batch, if it is of a closed committee.
+    /// Sends all applied records of a batch, if the batch belongs to a closed committee.
     pub(crate) fn send_closed_applied(&self, cx: &mut Cx<'_>, to: NodeId, digest: &Digest) {
         if self.closed.contains_key(digest) {
             for applied in stored::applied(cx.reader, digest) {
@@ -109,7 +119,7 @@ impl Certify {
         }
     }
 
-    /// Drops them all. `decided`: the newest cut.
+    /// Drops all batches of closed committees. `decided` is the epoch of the newest cut.
     pub(super) fn forget_closed(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
         for (digest, ClosedBatch { gateway, number, .. }) in std::mem::take(&mut self.closed) {
             cx.effects.writes.extend(stored::forget(&digest, (gateway, number), decided));

@@ -1,5 +1,10 @@
-//! Contested slots: a payer signed two payments at one seq (protocol.md 5.2). Here replicas learn
-//! of them, tell each other, and freeze them. The cut decides them (`epoch::unlock`).
+//! Contested slots, at which a payer has signed two payments with one sequence number (protocol.md
+//! 5.2).
+//!
+//! A replica that learns of both payments broadcasts them, and lists the slot in its *report*, its
+//! contribution to the next cut. From then on the slot is *frozen*. The cut either keeps one
+//! payment or declares the slot *void* (`epoch::unlock`). Either way it *passes* the slot: the
+//! payer's next seq moves beyond it.
 
 use super::Certify;
 use crate::context::Cx;
@@ -14,35 +19,37 @@ use smt_types::vote::VotePart;
 use smt_types::{Digest, PaymentId, ReplicaIndex, SignedPayment, Slot};
 use std::collections::BTreeSet;
 
-/// Slots whose two payments are sent again to a peer, for each report that does not list them.
+/// The most contested slots whose payments are resent to a peer in response to one report that
+/// omits them.
 const SENT_AGAIN_MAX: usize = 16;
 
-/// Seqs between the payer's next one and a slot that no cut has passed.
+/// Returns how far a slot is ahead of its payer's next seq as of the newest cut.
 fn ahead(cx: &Cx<'_>, slot: &Slot) -> u64 {
     slot.seq.0.saturating_sub(cx.ledger.cut_seq(&slot.payer).0)
 }
 
-/// Whether a cut can decide the slot, now or later. A payer without an account has locked nothing
-/// anywhere, and a void slot would give it one.
+/// Returns whether a cut can decide the slot, now or later. This is false if the payer has no
+/// account: no replica can have locked such a slot, and voiding it would create an account.
 fn is_open(cx: &Cx<'_>, slot: &Slot) -> bool {
     slot.seq >= cx.ledger.cut_seq(&slot.payer) && cx.ledger.account(&slot.payer).is_some()
 }
 
-/// Whether the next cut can decide the slot. Reports list no others, because the slots before them
-/// may never be filled.
+/// Returns whether the next cut can decide the slot, which requires that the payer has reached the
+/// slot's seq. Reports list only such slots, because the payer may never reach a slot that is
+/// further ahead.
 fn is_due(cx: &Cx<'_>, slot: &Slot) -> bool {
     is_open(cx, slot)
         && cx.ledger.account(&slot.payer).is_some_and(|live| slot.seq <= live.next_seq)
 }
 
 impl Certify {
-    /// From a report that lists a slot until its cut is executed, this replica neither votes nor
-    /// applies there.
+    /// Returns whether this replica must neither vote nor apply at a slot. That holds from the time
+    /// it signs a report that lists the slot until it has executed that report's cut.
     pub(crate) fn is_frozen(&self, slot: &Slot) -> bool {
         !self.frozen.is_empty() && self.frozen.contains(slot) && !planted(Bug::IgnoreFreeze)
     }
 
-    /// The different payments known for a slot.
+    /// Returns the ids of all payments known for a slot.
     pub(crate) fn known_at(&self, slot: &Slot) -> BTreeSet<PaymentId> {
         let entry = self.slots.get(slot);
         let batched =
@@ -52,7 +59,8 @@ impl Certify {
         batched.chain(rivals).collect()
     }
 
-    /// A payment known for a slot that `fits`.
+    /// Returns a known payment for `slot` whose id satisfies `fits`. It searches the live batches,
+    /// the payments learned outside of batches, and the locks in the store.
     pub(crate) fn payment_at(
         &self,
         reader: &dyn Reader,
@@ -79,6 +87,7 @@ impl Certify {
         })
     }
 
+    /// Returns two different payments for a slot, if this replica has them.
     fn contested_pair(&self, reader: &dyn Reader, slot: &Slot) -> Option<[SignedPayment; 2]> {
         let known = self.known_at(slot);
         let mut found =
@@ -86,7 +95,8 @@ impl Certify {
         Some([found.next()?, found.next()?])
     }
 
-    /// Two payments at one slot of this shard: both are sent to the peers, once.
+    /// Marks a slot of this shard as contested and, the first time, broadcasts both of its
+    /// payments.
     pub(crate) fn note_contested(&mut self, cx: &mut Cx<'_>, slot: Slot) {
         if slot.seq < cx.ledger.cut_seq(&slot.payer)
             || !cx.me().shard.contains(&slot.payer)
@@ -99,8 +109,9 @@ impl Certify {
         }
     }
 
-    /// Whether there is room for one more slot that peers name. If not, the furthest ahead makes
-    /// room for a nearer one, so that one payer cannot keep out the others.
+    /// Returns whether one more contested slot from a peer can be kept. At the limit, the slot that
+    /// is furthest ahead is evicted for a nearer one, so that one payer cannot crowd out the
+    /// others.
     fn make_room(&mut self, cx: &Cx<'_>, slot: &Slot) -> bool {
         if self.rivals.len() < MAX_CONTESTED || self.slots.contains_key(slot) {
             return true;
@@ -117,12 +128,12 @@ impl Certify {
         true
     }
 
-    /// A peer knows two payments of one slot.
+    /// Handles a peer's message with two payments for one slot.
     pub(crate) fn on_contested(&mut self, cx: &mut Cx<'_>, pair: [SignedPayment; 2]) {
         let [first, _] = &pair;
         let slot = first.payment.slot();
-        // Peers must not fill memory with slots of their own making: only near ones, of accounts
-        // that exist, and a bounded number.
+        // A peer must not be able to fill our memory with invented slots. So accept only a bounded
+        // number, and only those of existing accounts that are not far ahead.
         if ahead(cx, &slot) > cx.id.params.hold_per_payer || !is_open(cx, &slot) {
             cx.ignore(Ignored::FarSlot);
             return;
@@ -136,7 +147,8 @@ impl Certify {
         }
     }
 
-    /// A payment seen outside a batch, at a slot where another is known or will be in a moment.
+    /// Records a payment that was seen outside a batch and conflicts with another one, which is
+    /// either known or about to be recorded.
     pub(crate) fn learn_rival(&mut self, cx: &mut Cx<'_>, payment: SignedPayment) {
         let (slot, id) = (payment.payment.slot(), payment.payment.id());
         if slot.seq < cx.ledger.cut_seq(&slot.payer)
@@ -153,8 +165,8 @@ impl Certify {
         }
     }
 
-    /// Drops the contested slots that no cut will decide soon. If a payer gets as far as one, the
-    /// locks there bring the conflict up again.
+    /// Drops the contested slots that no cut will decide soon. If the payer later reaches such a
+    /// slot, the locks on it reveal the conflict again.
     pub(super) fn forget_contests(&mut self, cx: &Cx<'_>) {
         let mut contested = std::mem::take(&mut self.contested);
         let matters =
@@ -164,8 +176,8 @@ impl Certify {
         self.contested = contested;
     }
 
-    /// The contested slots that a report lists, ascending. If there are more than `room`, the
-    /// nearest ones are listed.
+    /// Returns the contested slots for a report, in ascending order. If there are more than `room`,
+    /// it picks those nearest to their payers' next seqs.
     pub(crate) fn contested_slots(&self, cx: &Cx<'_>, room: usize) -> Vec<Slot> {
         let mut slots: Vec<Slot> =
             self.contested.iter().copied().filter(|slot| is_due(cx, slot)).collect();
@@ -175,8 +187,8 @@ impl Certify {
         slots
     }
 
-    /// Sends a peer both payments of slots that its report does not list: a slot is freed when all
-    /// reports list it.
+    /// Tells the signer of `report` about contested slots that the report omits, by sending it both
+    /// payments of each. A cut voids a slot only if every report in the cut lists that slot.
     pub(crate) fn send_unlisted(&self, cx: &mut Cx<'_>, report: &Report) {
         let is_listed = |slot: &Slot| report.lists(slot);
         let unlisted = self.contested.iter().filter(|slot| is_due(cx, slot) && !is_listed(slot));
@@ -189,9 +201,9 @@ impl Certify {
         }
     }
 
-    /// Two certificates at one slot, which takes more faulty replicas than the committee bears:
-    /// evidence against whoever voted for both.
-    pub(crate) fn two_certificates(
+    /// Records evidence against every replica that has voted for both of two certified payments at
+    /// one slot. This happens only with more faulty replicas than the committee tolerates.
+    pub(crate) fn record_two_certificates(
         &mut self,
         cx: &mut Cx<'_>,
         slot: Slot,
@@ -209,7 +221,8 @@ impl Certify {
         }
     }
 
-    /// Votes that accept a certified payment, each with what proves it.
+    /// Returns the votes that accept a certified payment, each with the proof that the payment is
+    /// in the batch that was voted on.
     fn acceptances(&self, slot: &Slot, id: PaymentId) -> Vec<(ReplicaIndex, Acceptance)> {
         let Some((digest, index)) = self.certified_position(slot, &id) else { return Vec::new() };
         let Some(state) = self.batches.get(&digest) else { return Vec::new() };

@@ -1,4 +1,13 @@
-//! How batches leave memory, come back as guests, and are read at a start (protocol.md 5.6).
+//! Evicts batches from memory, loads them again when a cut needs them, and restores them at a start
+//! (protocol.md 5.6).
+//!
+//! A batch is *live* while it is in memory. The *window* is the bounded set of live batches through
+//! which a replica votes and applies payments. A *guest* is a live batch outside the window, which
+//! is loaded only for the next cut. A cut *passes* a slot (payer, seq) when it moves the payer's
+//! next seq beyond it, and until then the slot is *open*.
+//!
+//! A batch stays in memory until its receipts are complete, because only batches in memory are
+//! retransmitted. That wait is limited, since a replica may be down for long.
 
 use super::{BatchState, Certify, Place, SlotState};
 use crate::clocks::{Limit, Stamp};
@@ -12,17 +21,19 @@ use smt_types::vote::{Vote, VotePart};
 use smt_types::{BatchNumber, Bitmap, Canonical as _, CutValue, Digest, Epoch, PaymentId, Slot};
 use std::collections::BTreeSet;
 
-/// Epochs a batch stays live after its cut while some of its payments lack their q applied records
-/// here: only live batches are sent again.
+/// The number of epochs for which a batch stays live after its cut while some of its payments lack
+/// a quorum of applied records here. It stays because only live batches are retransmitted.
 const KEEP_FOR_RECEIPTS: u64 = 16;
 
-/// Such batches of other gateways may take a gateway's room divided by this. A node that has
-/// fetched a cut's batches never gets their applied records, so it would soon have no room for new
-/// ones.
+/// Limits how many batches of other gateways stay live only to await applied records. Together they
+/// may occupy 1 / `ROOM_DIVISOR` of one gateway's share of the window.
+///
+/// A node that has fetched a cut's batches never receives their applied records. Without this
+/// limit, those batches would soon leave it no room for new ones.
 const ROOM_DIVISOR: usize = 16;
 
 impl Certify {
-    /// Notes which slots the newest cut has passed.
+    /// Updates each live batch's record of the slots that cuts have passed.
     pub(crate) fn note_passed(&mut self, cx: &Cx<'_>) {
         let is_passed = |slot: &Slot| slot.seq < cx.ledger.cut_seq(&slot.payer);
         for state in self.batches.values_mut() {
@@ -36,11 +47,12 @@ impl Certify {
         }
     }
 
-    /// Whether a batch has had its time, apart from the wait for receipts. `decided`: the newest
-    /// cut.
+    /// Returns whether a batch may be evicted, leaving aside any wait for applied records.
+    /// `decided` is the epoch of the newest cut.
     fn is_over(&self, cx: &Cx<'_>, state: &BatchState, decided: Epoch) -> bool {
-        // Only a payment that is applied here keeps a batch, because the next cut takes that.
-        // Nothing ends a wait for anything else.
+        // An open slot keeps its batch live only if this replica has applied a payment at that
+        // slot. Such a slot will soon be passed, because the next cut will include the payment. Any
+        // other open slot might stay open for ever.
         let is_held = |index: u16| {
             let entry = state.slots.get(usize::from(index)).and_then(|slot| self.slots.get(slot));
             entry.is_some_and(|entry| entry.applied.is_some())
@@ -56,11 +68,12 @@ impl Certify {
         }
     }
 
-    /// Drops batches that have had their time, and slots that no live batch names. `decided`: the
-    /// newest cut. `next`: the value of the following one, if it is decided and waits to be
-    /// executed.
+    /// Evicts the batches that are no longer needed, and the slots that no live batch names.
+    /// `decided` is the epoch of the newest cut. `next` is the value of the following cut, if that
+    /// is decided but not executed yet.
     ///
-    /// It moves locks to the store, so the step must end before another batch is taken in.
+    /// This moves locks to the store, where only later steps can read them. So the step must end
+    /// before another batch becomes live.
     pub(crate) fn forget(&mut self, cx: &mut Cx<'_>, decided: Epoch, next: Option<&CutValue>) {
         let needed: BTreeSet<Digest> =
             next.iter().flat_map(|value| value.bits.iter()).map(|entry| entry.header).collect();
@@ -81,8 +94,9 @@ impl Certify {
         }
         let is_crowded = waiting.len() > cx.id.gateway_batches() / ROOM_DIVISOR
             || waiting_payments > cx.id.share_of(cx.id.params.window_payments) / ROOM_DIVISOR;
-        // A committee that is closing needs no room, and afterwards exchanges applied records only
-        // for the batches that it has kept.
+        // A closing committee does not evict the batches that await applied records. It needs no
+        // room for new batches, and after the hand-over its replicas exchange applied records only
+        // for the batches that they have kept.
         if is_crowded && !cx.right.is_closing {
             done.append(&mut waiting);
         }
@@ -90,12 +104,13 @@ impl Certify {
             self.forget_batch(cx, digest, decided);
         }
         self.forget_contests(cx);
-        self.hasten(cx);
+        self.flush_if_delayed(cx);
         if decided.0.saturating_sub(cx.id.committee.since().0) >= KEEP_FOR_RECEIPTS {
             self.forget_closed(cx, decided);
         }
     }
 
+    /// Evicts one batch from memory, and moves its locks on open slots to the store.
     fn forget_batch(&mut self, cx: &mut Cx<'_>, digest: Digest, decided: Epoch) {
         let Some(state) = self.batches.remove(&digest) else { return };
         let header = &state.batch.header;
@@ -115,7 +130,7 @@ impl Certify {
             let Some(entry) = self.slots.get_mut(slot) else { continue };
             entry.positions.retain(|other| *other != (*id, digest, index));
             entry.certified_at = entry.certified_at.filter(|(other, _)| *other != digest);
-            // A slot is there as long as a live batch names it.
+            // A slot stays in memory only while a live batch names it.
             if entry.positions.is_empty() {
                 self.slots.remove(slot);
             }
@@ -125,24 +140,25 @@ impl Certify {
         }
     }
 
-    /// A batch has left although a slot of it is open. If it had the only certificate there, the
-    /// payment has to be certified again, which the locks of its voters see to. `is_own`: this
-    /// replica is the batch's gateway.
+    /// Cleans up an open slot whose batch has been evicted. If that batch had the slot's only
+    /// certificate, the payment must be certified again, which its voters ensure by retrying their
+    /// locks. `is_own` tells whether this replica is the batch's gateway.
     fn reopen(&mut self, cx: &mut Cx<'_>, slot: &Slot, id: &PaymentId, is_own: bool) {
         if self.certified_position(slot, id).is_none()
             && let Some(entry) = self.slots.get_mut(slot).filter(|entry| entry.applied.is_none())
         {
             entry.certified = entry.certified.filter(|certified| certified != id);
         }
-        if let Some(pending) = self.pool.get_mut(slot).filter(|pending| is_own && pending.id == *id)
+        if let Some(pending) =
+            self.mempool.get_mut(slot).filter(|pending| is_own && pending.id == *id)
         {
             pending.in_batch = false;
         }
         self.line_up(cx, slot.payer);
     }
 
-    /// Takes in a batch that the next cut names and that gets no place in the window, with all that
-    /// is stored of it.
+    /// Loads a batch that the next cut needs, but that gets no place in the window, as a guest. Its
+    /// stored votes, certificates and applied records are loaded too.
     pub(crate) fn take_guest(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch) {
         let (batch, vote) = stored::batch(cx.reader, &digest).unwrap_or((batch, None));
         let place = if planted(Bug::TakeEveryCertifiedBatch) { Place::Window } else { guest(cx) };
@@ -153,7 +169,7 @@ impl Certify {
         self.keep_batch(cx, &digest, vote);
     }
 
-    /// After a start: reads the live batches.
+    /// Restores the live batches from the store after a start.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
         let me = cx.me().replica;
         self.locks.restore(cx);
@@ -171,11 +187,13 @@ impl Certify {
                 self.restore_closed(cx, digest, batch, vote.is_some());
             }
         }
-        // Own numbers go on after the highest ever used, forgotten batches included.
+        // Our batch numbers continue after the highest that was ever used, even by an evicted
+        // batch.
         let newest = cx.newest_number(me);
         self.next_number = newest.and_then(BatchNumber::next).unwrap_or_default();
-        // So do own stamps: the newest own batch may be forgotten without a cut above it, if its
-        // payments joined by other batches.
+        // Our next stamp must also exceed the stamp of our newest batch, so merge that stamp here.
+        // The steps before may have missed it: if the batch's payments entered cuts through other
+        // batches, the batch may have been evicted while no cut has a higher stamp.
         let newest = newest.and_then(|number| cx.numbered(me, number));
         if let Some((batch, _)) = newest.and_then(|digest| stored::batch(cx.reader, &digest)) {
             cx.clocks.merge_within(
@@ -186,6 +204,7 @@ impl Certify {
         }
     }
 
+    /// Makes a batch live again, with our `vote` and its stored certificates and applied records.
     fn restore_batch(
         &mut self,
         cx: &mut Cx<'_>,
@@ -196,12 +215,13 @@ impl Certify {
     ) {
         let me = cx.me().replica;
         let header = batch.header.clone();
-        // Of several batches with one number, only that one is ever voted on.
+        // If a gateway has signed several batches with one number, only the one stored under that
+        // number may ever get our vote.
         let is_first = cx.numbered(header.gateway, header.number) == Some(digest);
         let limit = if header.gateway == me { Limit::Own } else { Limit::Merge };
         cx.clocks.merge_within(cx.now, limit, Stamp::new(header.lamport, header.dense));
         let payments = BatchPayments::of(&batch);
-        self.take_in(cx, batch, payments, digest, place);
+        self.make_live(cx, batch, payments, digest, place);
         if is_first {
             self.numbers.insert((header.gateway, header.number), digest);
         } else if let Some(state) = self.batches.get_mut(&digest) {
@@ -209,8 +229,8 @@ impl Certify {
         }
         if let Some(vote) = vote {
             self.lock(cx, &digest, &vote.bits);
-            // Not always `me`: a replica whose key has been replaced is a follower, and the vote is
-            // its former seat's.
+            // The voter is not always `me`. A replica whose key has been replaced is a follower,
+            // and the vote belongs to its former seat.
             let part =
                 VotePart { replica: vote.replica, bits: vote.bits, signature: vote.signature };
             if let Some(state) = self.batches.get_mut(&digest) {
@@ -242,7 +262,7 @@ impl Certify {
     }
 }
 
-/// The place of a guest of the next cut.
+/// Returns the `Place` of a batch that is loaded only for the next cut.
 fn guest(cx: &Cx<'_>) -> Place {
     Place::Guest(Epoch(cx.ledger.epoch().0.saturating_add(1)))
 }

@@ -1,7 +1,15 @@
-//! The gateway: admits payments, batches them, and batches again what missed its quorum
-//! (protocol.md 3.1 to 3.3).
+//! The gateway's role: it admits clients' payments to its mempool, batches them, collects votes,
+//! and retries the payments that missed their quorum (protocol.md 3.1 to 3.3).
+//!
+//! A *slot* is one sequence number (seq) of one payer. A payment is *held* while it cannot be
+//! batched because an earlier seq or its funds are missing. The *line* is the queue of payers that
+//! may have something to batch. The *window* is the bounded set of batches that a replica keeps in
+//! memory to vote on and apply.
+//!
+//! The mempool admits only as many payments as it can process in a quarter of a second. A longer
+//! queue would delay every payment, and under sustained overload just as many would be refused.
 
-use super::pool::Pending;
+use super::mempool::Pending;
 use super::thrifty::Spared;
 use super::{BatchState, Certify, Place, RETRY_DOUBLINGS};
 use crate::clocks::Stamp;
@@ -19,21 +27,22 @@ use smt_types::{
     Address, BatchNumber, Bounded, Digest, PaymentId, ReplicaIndex, Seq, SignedPayment, Slot,
 };
 
-/// How often a batch or its certificate is sent again to those who have not answered. Then the cut
-/// catches them up.
+/// The most times that a batch or its certificate is retransmitted to replicas that have not
+/// answered. After that, those replicas get the batch's payments with the cut.
 const RESENDS: u32 = 8;
 
-/// Longest time before a slow committee is reminded of a batch, microseconds.
+/// The longest wait before a batch is first retransmitted to a slow committee, in microseconds.
 const PATIENCE_US_MAX: u64 = 3_200_000;
 
-/// Most open batches that count for the next one's wait.
+/// The most unanswered batches that count towards the delay of the next batch.
 const OPEN_COUNTED: usize = 64;
 
 /// A payment for the next batch, with its id and slot.
 type Chosen = (SignedPayment, PaymentId, Slot);
 
 impl Certify {
-    /// A client's payment. Idempotent: the same payment again is answered with its present stage.
+    /// Handles a payment that a client submits. This is idempotent: a payment that is already known
+    /// is answered with its current stage.
     pub(crate) fn on_submit(
         &mut self,
         cx: &mut Cx<'_>,
@@ -51,7 +60,8 @@ impl Certify {
         cx.out(Effect::Reply(token, id, answer));
     }
 
-    /// How far a payment has come, as this replica knows.
+    /// Returns the stage that a payment has reached as far as this replica knows, or `None` if the
+    /// payment is unknown.
     pub(crate) fn stage_of(
         &self,
         reader: &dyn Reader,
@@ -59,8 +69,8 @@ impl Certify {
         slot: &Slot,
         id: &PaymentId,
     ) -> Option<Stage> {
-        // A payment in a cut is below its payer's next seq. So the disk is read for late
-        // repetitions alone.
+        // A payment can be in a cut only if its seq is below the payer's next seq as of the newest
+        // cut. Checking this first means that only late resubmissions cost a disk read.
         let is_passed = slot.seq < ledger.cut_seq(&slot.payer);
         if is_passed && self.index.joined(reader, id).is_some() {
             return Some(Stage::Snapshotted);
@@ -74,10 +84,11 @@ impl Certify {
         if self.slots.get(slot).is_some_and(|e| e.certified == Some(*id)) {
             return Some(Stage::Certified);
         }
-        self.pool.get(slot).filter(|pending| pending.id == *id).map(|_| Stage::Received)
+        self.mempool.get(slot).filter(|pending| pending.id == *id).map(|_| Stage::Received)
     }
 
-    /// The rules of admission that depend on state.
+    /// Checks the admission rules that depend on this replica's state. The signature has been
+    /// verified before.
     pub(super) fn admit(
         &self,
         cx: &Cx<'_>,
@@ -105,24 +116,25 @@ impl Certify {
         if slot.seq.0.saturating_sub(live.next_seq.0) > ahead {
             return Err(Reject::SeqTooHigh { got: slot.seq, next: live.next_seq, ahead });
         }
-        let queued = self.pool.get(&slot).map(|pending| pending.id);
+        let queued = self.mempool.get(&slot).map(|pending| pending.id);
         let other = queued.or_else(|| self.slots.get(&slot).and_then(|e| e.certified.or(e.lock)));
         if let Some(other) = other.filter(|other| other != id) {
             return Err(Reject::SeqConflict { seq: slot.seq, other });
         }
-        // A full queue still takes a payment that can go at once, if its payer has made none since
-        // the newest cut.
+        // A full mempool has a reserve for payments that can be batched at once and whose payer has
+        // not paid since the newest cut.
         let max = cx.id.params.hold_max;
         let is_held = || self.is_held(cx, payment, &slot);
         let has_waited = || slot.seq == cx.ledger.cut_seq(&slot.payer) && !is_held();
-        let is_full = self.pool.room(max) == 0
-            && !(has_waited() && self.pool.has_reserve_for(&slot.payer, max));
-        if is_full || (!self.pool.may_hold(max) && is_held()) {
-            return Err(Reject::Overloaded { held: self.pool.len() });
+        let is_full = self.mempool.room(max) == 0
+            && !(has_waited() && self.mempool.has_reserve_for(&slot.payer, max));
+        if is_full || (!self.mempool.may_hold(max) && is_held()) {
+            return Err(Reject::Overloaded { held: self.mempool.len() });
         }
         Ok(())
     }
 
+    /// Puts an admitted payment into the mempool. It is not batched before `not_before`.
     pub(super) fn enqueue(
         &mut self,
         cx: &mut Cx<'_>,
@@ -142,19 +154,19 @@ impl Certify {
             held,
             is_stuck: false,
         };
-        self.pool.fresh = self.pool.fresh.saturating_add(usize::from(!held));
-        if self.pool.fresh == usize::from(cx.id.params.batch_max) {
-            self.hasten(cx);
+        self.mempool.fresh = self.mempool.fresh.saturating_add(usize::from(!held));
+        if self.mempool.fresh == usize::from(cx.id.params.batch_max) {
+            self.flush_if_delayed(cx);
         }
         let wait = cx.id.params.hold_us;
-        if self.pool.first_wait().is_none() {
+        if self.mempool.first_wait().is_none() {
             cx.arm(wait, Timer::Waits);
         }
-        self.pool.insert(slot, pending, cx.now.saturating_add(wait));
+        self.mempool.insert(slot, pending, cx.now.saturating_add(wait));
         self.line_up(cx, slot.payer);
     }
 
-    /// Whether an earlier seq or the funds of a payment are missing.
+    /// Returns whether a payment has to wait, because an earlier seq or its funds are missing.
     fn is_held(&self, cx: &Cx<'_>, payment: &SignedPayment, slot: &Slot) -> bool {
         let live = cx.ledger.account(&slot.payer).unwrap_or_default();
         if slot.seq <= live.next_seq {
@@ -168,20 +180,23 @@ impl Certify {
         else {
             return false;
         };
-        // The payment before it moves if a batch names it, or if it is queued and not held.
+        // The preceding payment is making progress if it is in a batch, or is in the mempool and
+        // not held itself.
         let batched = self.slots.get(&before).is_some_and(|entry| !entry.positions.is_empty());
-        !batched && self.pool.get(&before).is_none_or(|pending| pending.held)
+        !batched && self.mempool.get(&before).is_none_or(|pending| pending.held)
     }
 
-    /// The payer may have something to batch now, in its queue or behind a sleeping lock.
+    /// Schedules a check of what the payer can batch now, either from the mempool or from its locks
+    /// in the store.
     pub(crate) fn line_up(&mut self, cx: &mut Cx<'_>, payer: Address) {
-        self.locks.stir(cx, payer);
-        if self.pool.line_up(payer) && self.flush_at.is_none() {
+        self.locks.wake_if_sleeping(cx, payer);
+        if self.mempool.line_up(payer) && self.flush_at.is_none() {
             self.flush_in(cx, 0);
         }
     }
 
-    /// How much longer the next batch has to wait, microseconds. A full one waits for no answers.
+    /// Returns how much longer the next batch has to wait, in microseconds. A full batch does not
+    /// wait for the votes on earlier ones.
     fn batch_wait_us(&self, cx: &Cx<'_>) -> u64 {
         let (me, params) = (cx.me().replica, &cx.id.params);
         let numbers = self
@@ -191,7 +206,7 @@ impl Certify {
             .take(OPEN_COUNTED);
         let mut own = numbers.filter_map(|(_, digest)| self.batches.get(digest)).peekable();
         let Some(newest_at) = own.peek().map(|state| state.opened_at) else { return 0 };
-        let is_full = self.pool.fresh >= usize::from(params.batch_max);
+        let is_full = self.mempool.fresh >= usize::from(params.batch_max);
         let open = own.take_while(|state| {
             !is_full && !state.returned && state.votes.len() < cx.id.committee.quorum()
         });
@@ -205,22 +220,23 @@ impl Certify {
         cx.rearm(&mut self.flush_at, Some(wait), Timer::Flush);
     }
 
-    /// If a batch waits, its reason may be gone.
-    pub(crate) fn hasten(&mut self, cx: &mut Cx<'_>) {
+    /// Checks at once whether a delayed batch can be sent, because the reason for its delay may be
+    /// gone.
+    pub(crate) fn flush_if_delayed(&mut self, cx: &mut Cx<'_>) {
         if self.flush_at.is_some() {
             self.flush_in(cx, 0);
         }
     }
 
-    /// Makes batches of what is ready.
+    /// Makes and sends batches of the payments that are ready, unless the next batch has to wait.
     pub(crate) fn on_flush_timer(&mut self, cx: &mut Cx<'_>) {
         if self.flush_at.is_none_or(|due| due > cx.now) {
             return;
         }
         self.flush_at = None;
         if !cx.is_working() || self.is_overloaded(cx, cx.me().replica) {
-            // The queue waits until this replica may vote, or until cuts have caught up. When it is
-            // full, clients hear so.
+            // Try again later, when this replica may vote or cuts have made room in the window. If
+            // the mempool fills up meanwhile, clients get `overloaded`.
             let wait = cx.id.params.ask_us;
             self.flush_in(cx, wait);
             return;
@@ -228,13 +244,13 @@ impl Certify {
         if let wait @ 1.. = self.batch_wait_us(cx) {
             return self.flush_in(cx, wait);
         }
-        self.pool.fresh = 0;
+        self.mempool.fresh = 0;
         let limit = usize::from(cx.id.params.batch_max.clamp(1, batch::MAX_BATCH_PAYMENTS));
         let mut payments: Vec<Chosen> = Vec::new();
-        while let Some(payer) = self.pool.next_payer() {
+        while let Some(payer) = self.mempool.next_payer() {
             let room = limit.saturating_sub(payments.len());
-            if self.ready_run(cx, payer, room, &mut payments) {
-                self.pool.line_up(payer);
+            if self.take_ready_payments(cx, payer, room, &mut payments) {
+                self.mempool.line_up(payer);
             }
             if payments.len() >= limit {
                 self.open_batch(cx, std::mem::take(&mut payments));
@@ -250,9 +266,9 @@ impl Certify {
         self.settle(cx);
     }
 
-    /// Adds at most `room` of the payer's payments that can go into a batch now, in seq order.
-    /// Returns whether room was too small.
-    fn ready_run(
+    /// Appends up to `room` of the payer's payments that are ready to `batch`, in seq order.
+    /// Returns whether more were ready than fitted.
+    fn take_ready_payments(
         &mut self,
         cx: &mut Cx<'_>,
         payer: Address,
@@ -273,7 +289,7 @@ impl Certify {
                 self.stop_at(cx, &slot);
                 break;
             }
-            let Some(pending) = self.pool.get_mut(&slot) else { break };
+            let Some(pending) = self.mempool.get_mut(&slot) else { break };
             if pending.in_batch || pending.not_before > cx.now {
                 break;
             }
@@ -289,8 +305,9 @@ impl Certify {
             pending.in_batch = true;
             batch.push((pending.payment.clone(), pending.id, slot));
             (next, left) = (after, rest);
-            // A cut decides one contested slot of a payer. The payments behind it would only be
-            // locked, and batched again after each cut.
+            // Stop after a contested slot. A cut decides only one contested slot per payer, so the
+            // payer's later payments could not be applied yet. They would only be locked, and then
+            // batched again after each cut.
             if self.contested.contains(&slot) {
                 break;
             }
@@ -298,10 +315,11 @@ impl Certify {
         false
     }
 
-    /// A payer's queue cannot go on at this slot, for a reason that costs the payer nothing. So it
-    /// must not take the room of other payers.
+    /// Marks the payer's payments from `slot` on as held, because they cannot be batched. Gives up
+    /// those that exceed the limit on held payments. A payer can stall its own payments at no cost,
+    /// so stalled payments must not take room away from other payers.
     fn stop_at(&mut self, cx: &mut Cx<'_>, slot: &Slot) {
-        for surplus in self.pool.stop_at(slot, cx.id.params.hold_max) {
+        for surplus in self.mempool.stop_at(slot, cx.id.params.hold_max) {
             self.give_up(
                 cx,
                 &surplus,
@@ -310,8 +328,8 @@ impl Certify {
         }
     }
 
-    /// Signs a batch over `payments`, votes on it, and sends it out. Header, payments and own vote
-    /// are one synced record.
+    /// Signs a batch of the `chosen` payments, votes on it, and sends it to the voters. The header,
+    /// the payments and our vote are synced as one record.
     fn open_batch(&mut self, cx: &mut Cx<'_>, chosen: Vec<Chosen>) {
         let (payments, ids, slots): (Vec<_>, _, _) = chosen.into_iter().collect();
         let (Ok(count), Some(after)) = (u16::try_from(payments.len()), self.next_number.next())
@@ -336,7 +354,7 @@ impl Certify {
         let digest = header.digest();
         let signature = cx.id.signer.sign(&digest);
         let batch = Batch { header, signature, payments: Bounded::truncated(payments) };
-        self.take_in(
+        self.make_live(
             cx,
             batch,
             BatchPayments { ids, slots, are_verified: true },
@@ -344,30 +362,32 @@ impl Certify {
             Place::Window,
         );
         self.vote_on(cx, digest, me);
-        if let Some(opening) = self.opening(cx, &digest) {
-            self.ask_voters(cx, digest, opening);
+        if let Some(request) = self.vote_request(cx, &digest) {
+            self.ask_voters(cx, digest, request);
         }
         if let Some(state) = self.batches.get_mut(&digest) {
             state.opened_at = cx.now;
         }
-        cx.arm(self.patience(cx), Timer::Batch(digest));
+        cx.arm(self.resend_delay_us(cx), Timer::Batch(digest));
     }
 
-    /// How long a batch of ours waits before voters are reminded of it. Longer where they answer
-    /// slowly: an overloaded shard would only resend.
-    fn patience(&self, cx: &Cx<'_>) -> u64 {
+    /// Returns how long to wait before retransmitting one of our batches. The wait grows when
+    /// voters answer slowly, because an overloaded shard would otherwise do nothing but retransmit.
+    fn resend_delay_us(&self, cx: &Cx<'_>) -> u64 {
         self.answer_us.saturating_mul(4).min(PATIENCE_US_MAX).max(cx.wait_us(Wait::Batch))
     }
 
-    /// A batch of ours as voters get it.
-    pub(super) fn opening(&self, cx: &Cx<'_>, digest: &Digest) -> Option<Message> {
+    /// Returns the message that asks for votes on one of our batches. In a triad it carries our own
+    /// vote.
+    pub(super) fn vote_request(&self, cx: &Cx<'_>, digest: &Digest) -> Option<Message> {
         let state = self.batches.get(digest)?;
         let own = state.votes.get(&cx.me().replica).filter(|_| cx.id.is_pair_enough());
         let vote = own.map(|part| Box::new(state.vote_of(*digest, part)));
         Some(Message::Batch(Box::new(state.batch.clone()), vote))
     }
 
-    /// A voter's answer to one of our batches. Returns whether the cut may go on.
+    /// Handles a vote on one of our batches. `advice` gives the voter's reasons for the payments
+    /// that it refused. Returns whether the cut in progress may now be able to advance.
     pub(crate) fn on_vote(
         &mut self,
         cx: &mut Cx<'_>,
@@ -386,23 +406,23 @@ impl Certify {
         let was_open = !state.certified.is_full();
         self.merge_vote(cx, vote);
         self.recount(cx, digest);
-        self.hasten(cx);
+        self.flush_if_delayed(cx);
         if was_open && voter != cx.me().replica {
             self.note_answer(cx, digest, voter);
         }
         for (index, refusal) in advice {
             let item = self.batches.get(&digest).and_then(|state| state.item(index));
             let Some((_, _, slot)) = item else { continue };
-            // At that slot alone: a voter could name any number of others, and all would be
-            // remembered.
+            // Accept a conflicting payment only for the refused slot. Otherwise a voter could make
+            // us remember any number of other slots.
             if let VoteRefusal::Locked(other) = refusal
                 && other.payment.slot() == slot
             {
                 self.learn_rival(cx, *other);
             }
         }
-        // The certificate goes before the applied record: whoever got the latter first would ask
-        // for the whole batch.
+        // Send the certificate before our applied record, because a replica that got the record
+        // first would request the whole batch.
         self.announce(cx, digest, voter);
         self.settle(cx);
         let all =
@@ -413,8 +433,8 @@ impl Certify {
         true
     }
 
-    /// Sends a certificate of ours, after `voter` has answered, to whoever may lack one of
-    /// something new.
+    /// After `voter` has answered one of our batches, sends the certificate to the replicas that
+    /// may not know of all certified payments.
     fn announce(&mut self, cx: &mut Cx<'_>, digest: Digest, voter: ReplicaIndex) {
         let me = cx.me().replica;
         let Some(state) = self.batches.get_mut(&digest) else { return };
@@ -426,8 +446,10 @@ impl Certify {
             }
             return;
         }
-        // Voters that have accepted less than others. Those that have not answered are reminded by
-        // the timer.
+        // In a triad, two votes are a certificate, and a voter has its own vote and ours. So a
+        // voter already knows that the payments which we both accepted are certified. It needs our
+        // certificate only if further payments are certified. The batch timer takes care of voters
+        // that have not answered.
         let Some(own) = state.votes.get(&me) else { return };
         let lacks = |part: &&VotePart| {
             let knows = part.bits.both(&own.bits);
@@ -444,7 +466,8 @@ impl Certify {
         }
     }
 
-    /// Payments of a batch of ours that missed the quorum go back to the queue, with growing waits.
+    /// Returns the payments of one of our batches that missed their quorum to the mempool, to be
+    /// retried with exponential backoff.
     fn return_uncertified(&mut self, cx: &mut Cx<'_>, digest: &Digest) {
         let Some(state) = self.batches.get_mut(digest) else { return };
         if state.returned {
@@ -457,7 +480,7 @@ impl Certify {
             .collect();
         for (slot, id) in missed {
             let certified = self.slots.get(&slot).is_some_and(|e| e.certified == Some(id));
-            let Some(pending) = self.pool.get_mut(&slot).filter(|p| p.id == id && !certified)
+            let Some(pending) = self.mempool.get_mut(&slot).filter(|p| p.id == id && !certified)
             else {
                 continue;
             };
@@ -470,8 +493,8 @@ impl Certify {
         }
     }
 
-    /// A batch of ours has been out for a while: remind those who have not answered, and queue
-    /// again what missed its quorum.
+    /// Handles the timeout of one of our batches. Retransmits it to the replicas that have not
+    /// voted or applied, and retries the payments that missed their quorum.
     pub(crate) fn on_batch_timer(&mut self, cx: &mut Cx<'_>, digest: Digest) {
         let (me, committee) = (cx.me().replica, &cx.id.committee);
         let Some(state) = self.batches.get_mut(&digest) else { return };
@@ -495,7 +518,7 @@ impl Certify {
             .filter(|r| state.applied.get(r).is_none_or(|a| !state.certified.is_subset(&a.bits)))
             .collect();
         if !state.certified.is_full()
-            && let Some(batch) = self.opening(cx, &digest)
+            && let Some(batch) = self.vote_request(cx, &digest)
         {
             for replica in unanswered {
                 cx.send(cx.id.peer(replica), batch.clone());
@@ -506,31 +529,32 @@ impl Certify {
             self.send_certificate(cx, to, &digest);
         }
         self.return_uncertified(cx, &digest);
-        cx.arm(self.patience(cx).saturating_mul(times), Timer::Batch(digest));
+        cx.arm(self.resend_delay_us(cx).saturating_mul(times), Timer::Batch(digest));
     }
 
-    /// The first wait of some queued payments is over.
+    /// Checks each payment that has been in the mempool for `hold_us`, its initial wait, to see
+    /// whether it should be retried or given up.
     pub(crate) fn on_waits_timer(&mut self, cx: &mut Cx<'_>) {
-        while let Some(slot) = self.pool.waited(cx.now) {
+        while let Some(slot) = self.mempool.waited(cx.now) {
             self.on_pending_timer(cx, slot);
         }
-        if let Some(at) = self.pool.first_wait() {
+        if let Some(at) = self.mempool.first_wait() {
             cx.arm(at.saturating_sub(cx.now), Timer::Waits);
         }
     }
 
-    /// A queued payment has waited: batch it again, or give it up. Time spent behind earlier
-    /// payments of its payer does not count: the one that keeps the others waiting is given up
-    /// first, and they after it.
+    /// Checks a payment that has waited in the mempool, and either retries it or gives it up. Time
+    /// spent behind earlier payments of the same payer does not count, so the payment that blocks
+    /// the others is given up before them.
     pub(crate) fn on_pending_timer(&mut self, cx: &mut Cx<'_>, slot: Slot) {
-        let Some(pending) = self.pool.get(&slot) else { return };
+        let Some(pending) = self.mempool.get(&slot) else { return };
         let live = cx.ledger.account(&slot.payer).unwrap_or_default();
         let (amount, tried) =
             (pending.payment.payment.amount, pending.tries > 0 || pending.in_batch);
         let (is_next, held) =
             (slot.seq == live.next_seq, self.is_held(cx, &pending.payment, &slot));
         let is_behind = !is_next && !held && !tried;
-        let since = self.pool.look(&slot, held, is_behind, cx.now);
+        let since = self.mempool.update_held(&slot, held, is_behind, cx.now);
         let waits = |limit: u64| cx.now.saturating_sub(since) < limit;
         let params = &cx.id.params;
         let reject = if slot.seq < live.next_seq {
@@ -558,18 +582,19 @@ impl Certify {
         }
     }
 
-    /// A queued payment is given up: its slot is void, or another payment's, or it has waited too
-    /// long.
+    /// Removes a payment from the mempool and reports why: its slot is void or has gone to another
+    /// payment, or it has waited too long.
     pub(crate) fn give_up(&mut self, cx: &mut Cx<'_>, slot: &Slot, reject: Reject) {
-        if let Some(Pending { id, payment, .. }) = self.pool.remove(slot) {
+        if let Some(Pending { id, payment, .. }) = self.mempool.remove(slot) {
             cx.event(Event::GaveUp { id, payment: Box::new(payment), reject });
         }
     }
 
-    /// Payment `id` is applied at the slot: the queued one has done its work, or lost.
-    pub(crate) fn done_in_pool(&mut self, cx: &mut Cx<'_>, slot: &Slot, id: &PaymentId) {
-        let Some(Pending { id: queued, payment, .. }) = self.pool.remove(slot) else { return };
-        self.pool.departures.count(cx.now);
+    /// Removes the mempool's payment at `slot`, where payment `id` has been applied. If the removed
+    /// payment is a different one, it is reported as given up.
+    pub(crate) fn remove_from_mempool(&mut self, cx: &mut Cx<'_>, slot: &Slot, id: &PaymentId) {
+        let Some(Pending { id: queued, payment, .. }) = self.mempool.remove(slot) else { return };
+        self.mempool.departures.count(cx.now);
         if queued != *id {
             let next = cx.ledger.account(&slot.payer).unwrap_or_default().next_seq;
             let reject = Reject::SeqTooLow { got: slot.seq, next };

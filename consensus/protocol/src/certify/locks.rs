@@ -1,16 +1,19 @@
-//! Locks that get no certificate (protocol.md 5.1).
+//! Keeps and retries the locks whose payments get no certificate (protocol.md 5.1).
 //!
-//! A voter has one lock for each slot. It must keep that lock until a cut passes the slot, because
-//! a certificate may exist that it has not seen. But a payment behind a lost race may never be
-//! funded, so a lock must not keep its batch in the window. When the batch leaves, the lock moves
-//! to the store. There it *sleeps*, and costs nothing but its payer's address in memory, until the
-//! payer's seq or balance changes.
+//! A voter that accepts a payment *locks* its slot (payer, seq), and accepts no other payment
+//! there. A certificate may exist that the voter has not seen. So it must keep the lock until a cut
+//! *passes* the slot, that is, moves the payer's next seq beyond it.
 //!
-//! A payer is *awake* while its next payment is locked and could go. The gateway of that payment
-//! may be gone, so this replica queues it itself.
+//! That may never happen. For example, a conflicting payment may have won an earlier slot and spent
+//! the funds. So a lock must not keep its batch in memory. When the batch is evicted, the lock
+//! moves to the store, and only the payer's address stays in memory. The lock then *sleeps* until
+//! the payer's seq or balance changes.
 //!
-//! A voter accepts only seqs that continue from the payer's next one, within one batch. So a payer
-//! has at most 1,024 sleeping locks.
+//! A payer is *awake* while its next payment is locked and funded. That payment's gateway may be
+//! gone, so this replica puts the payment into its own mempool.
+//!
+//! A payer has at most 1,024 sleeping locks. A voter accepts only consecutive seqs that begin at
+//! the payer's next seq, and they must all be in one batch.
 
 use super::{BatchState, Certify, RETRY_DOUBLINGS};
 use crate::context::{Cx, Timer};
@@ -23,18 +26,18 @@ use crate::timeouts::Wait;
 use smt_types::{Address, Bitmap, Digest, PaymentId, Seq, SignedPayment, Slot};
 use std::collections::BTreeMap;
 
-/// The payers of such locks.
+/// The payers with locks that have not got a certificate in time.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Locks {
     /// Payers that have locks in the store.
     stored: Table<Address, ()>,
-    /// Payers that are awake, each with its next seq at the time when it woke or last had a void
-    /// slot.
+    /// The payers that are awake, each with the next seq that it had when it woke, or when a cut
+    /// last voided one of its slots.
     awake: BTreeMap<Address, Seq>,
 }
 
 impl Locks {
-    /// After a start: finds the payers with locks in the store, and wakes them.
+    /// Finds the payers with locks in the store after a start, and wakes them.
     pub(super) fn restore(&mut self, cx: &mut Cx<'_>) {
         let mut from = Slot { payer: Address::default(), seq: Seq(0) };
         while let Some(Slot { payer, .. }) = stored::next_lock(cx.reader, &from) {
@@ -44,8 +47,8 @@ impl Locks {
         }
     }
 
-    /// The payment that the store holds as the lock of a slot. Other payers than those with such
-    /// locks cost no read.
+    /// Returns the payment that is locked at `slot` in the store. It reads the store only for
+    /// payers that have locks there.
     pub(super) fn sleeping(&self, reader: &dyn Reader, slot: &Slot) -> Option<SignedPayment> {
         self.has_stored(&slot.payer).then(|| stored::lock(reader, slot)).flatten()
     }
@@ -54,7 +57,8 @@ impl Locks {
         !self.stored.is_empty() && self.stored.contains_key(payer)
     }
 
-    /// A batch leaves memory: its locks on open slots move to the store, in the same write.
+    /// Moves the locks of an evicted batch to the store, in the same write as the eviction. Locks
+    /// on slots that a cut has passed are dropped.
     pub(super) fn store(&mut self, cx: &mut Cx<'_>, state: &BatchState) {
         let open = state.locked.without(&state.passed);
         for (payment, _, slot) in open.iter().filter_map(|index| state.item(index)) {
@@ -66,22 +70,23 @@ impl Locks {
         }
     }
 
-    /// The seq or the balance of an account has changed, so a sleeping lock of it may be able to
-    /// go.
-    pub(crate) fn stir(&mut self, cx: &mut Cx<'_>, payer: Address) {
+    /// Wakes a payer that has sleeping locks. Call it when the payer's seq or balance changes,
+    /// because a locked payment may then be ready.
+    pub(crate) fn wake_if_sleeping(&mut self, cx: &mut Cx<'_>, payer: Address) {
         if self.has_stored(&payer) {
             self.wake(cx, payer);
         }
     }
 
-    /// A cut has voided a slot of this payer. Its later locks are likely to be contested too, so
-    /// they are tried one at a time again.
+    /// Records that a cut has voided a slot of this payer. The payer's later slots are probably
+    /// contested too, so its locked payments are retried one at a time again.
     pub(crate) fn note_void(&mut self, payer: &Address, next: Seq) {
         if let Some(since) = self.awake.get_mut(payer) {
             *since = next;
         }
     }
 
+    /// Marks a payer as awake, so that the next relock timer retries its locked payments.
     fn wake(&mut self, cx: &mut Cx<'_>, payer: Address) {
         if self.awake.is_empty() {
             cx.arm(cx.id.jitter(&Digest(payer.0), cx.wait_us(Wait::Lock) / 2), Timer::Relock);
@@ -110,7 +115,7 @@ impl Locks {
 }
 
 impl Certify {
-    /// Locks the slots that a vote of ours accepts, and arms a timer for those that get no
+    /// Locks the slots of the payments that our vote accepts, and arms a timer in case they get no
     /// certificate.
     pub(crate) fn lock(&mut self, cx: &mut Cx<'_>, digest: &Digest, bits: &Bitmap) {
         let Some(state) = self.batches.get_mut(digest).filter(|_| !bits.is_empty()) else { return };
@@ -121,8 +126,8 @@ impl Certify {
         cx.arm(cx.id.jitter(digest, cx.wait_us(Wait::Lock)), Timer::Locks(*digest));
     }
 
-    /// If locks of a batch have no certificate yet, this replica requests one and wakes their
-    /// payers.
+    /// Handles the timeout of a batch's locks. Requests the certificate if a locked payment still
+    /// lacks one, and wakes the payers whose locked payments are not applied yet.
     pub(crate) fn on_locks_timer(
         &mut self,
         cx: &mut Cx<'_>,
@@ -140,7 +145,8 @@ impl Certify {
             .for_each(|(_, _, slot)| self.locks.wake(cx, slot.payer));
     }
 
-    /// Queues the locked payments that can go. Payers that have none fall asleep.
+    /// Puts the locked payments of all awake payers into the mempool, as far as they are ready. A
+    /// payer with none ready falls asleep.
     pub(crate) fn on_relock_timer(&mut self, cx: &mut Cx<'_>) {
         let mut awake = self.locks.awake.clone();
         awake.retain(|payer, since| self.relock(cx, *payer, *since));
@@ -150,19 +156,24 @@ impl Certify {
         self.locks.awake = awake;
     }
 
-    /// Does that for one payer, and returns whether it stays awake.
+    /// Puts one payer's locked payments into the mempool, as far as they are next in line and
+    /// funded. Returns whether the payer stays awake. `since` is the payer's seq in `Locks::awake`.
     fn relock(&mut self, cx: &mut Cx<'_>, payer: Address, since: Seq) -> bool {
         let live = cx.ledger.account(&payer).unwrap_or_default();
-        // A lock on a slot that is applied here can be deleted after the next cut, and one in
-        // memory has no row by which it would be woken.
-        let mut stays_awake =
-            self.locks.delete_passed(cx, payer).is_some_and(|lowest| lowest < live.next_seq)
-                || self
-                    .slots
-                    .get(&Slot { payer, seq: live.next_seq })
-                    .is_some_and(|entry| entry.lock.is_some());
-        // The run doubles with each success. All at once, the locks of a payer who races at every
-        // seq would fill the windows for free.
+        // In two cases the payer stays awake even if none of its payments is ready:
+        //
+        // - The store has a lock on a slot that this replica has applied. We must come back after
+        //   the next cut to delete that lock.
+        // - The lock on the payer's next slot is in memory. Only payers with locks in the store are
+        //   woken again, so this lock would never be retried.
+        let has_applied_lock =
+            self.locks.delete_passed(cx, payer).is_some_and(|lowest| lowest < live.next_seq);
+        let next = Slot { payer, seq: live.next_seq };
+        let has_lock_in_memory = self.slots.get(&next).is_some_and(|entry| entry.lock.is_some());
+        let mut stays_awake = has_applied_lock || has_lock_in_memory;
+        // Retry one payment at first, and twice as many after each success. If all were retried at
+        // once, a payer who signs two payments at every seq could fill the replicas' batch windows
+        // for free.
         let last = live.next_seq.0.saturating_add(live.next_seq.0.saturating_sub(since.0));
         let mut left = live.balance;
         for slot in (live.next_seq.0..=last).map(|seq| Slot { payer, seq: Seq(seq) }) {
@@ -172,11 +183,11 @@ impl Certify {
                 break;
             };
             (left, stays_awake) = (rest, true);
-            if self.pool.get(&slot).is_none() && self.admit(cx, &payment, &id, slot).is_ok() {
+            if self.mempool.get(&slot).is_none() && self.admit(cx, &payment, &id, slot).is_ok() {
                 self.enqueue(cx, payment, id, slot, 0);
-                // Every voter does this, and no client waits for it, so it is retried at the
-                // slowest pace.
-                self.pool
+                // Use the longest retry delay, because every voter retries this payment and no
+                // client is waiting for it.
+                self.mempool
                     .get_mut(&slot)
                     .into_iter()
                     .for_each(|pending| pending.tries = RETRY_DOUBLINGS);

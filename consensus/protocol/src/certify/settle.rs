@@ -1,4 +1,13 @@
-//! Certificates, applying payments, applied records and finality (protocol.md 3.1, 5.1).
+//! Counts votes, applies certified payments, and tracks their finality (protocol.md 3.1, 5.1).
+//!
+//! A payment with a quorum (q) of votes is *certified*. A replica applies it once it is the payer's
+//! next and is funded, and then signs an *applied record* for the batch. With q applied records the
+//! payment is *final*, and the records form its *receipt*. Votes and records have one bit per
+//! payment.
+//!
+//! A batch is *live* while it is in memory. A *guest* is a live batch that is loaded only because
+//! the next cut names it. A cut *passes* a slot (payer, seq) when it moves the payer's next seq
+//! beyond it.
 
 use super::{BatchState, Certify, Need, Place, SlotState};
 use crate::context::Cx;
@@ -18,7 +27,8 @@ use smt_types::{
 use std::collections::BTreeMap;
 
 impl Certify {
-    /// Votes for a batch, from anyone. Returns whether the cut may go on.
+    /// Handles a certificate, which any node may have sent. Returns whether the cut in progress may
+    /// now be able to advance.
     pub(crate) fn on_certificate(
         &mut self,
         cx: &mut Cx<'_>,
@@ -40,7 +50,8 @@ impl Certify {
         }
         let is_named = need != Need::None || planted(Bug::TakeEveryCertifiedBatch);
         match stored::batch(cx.reader, &digest) {
-            // Only a liar names a batch of a closed committee under the present one.
+            // The certificate is of the current committee but the batch is not, so its signers are
+            // Byzantine.
             Some((batch, _)) if batch.header.committee != cx.id.committee.digest() => {
                 cx.ignore(Ignored::Unfit)
             }
@@ -57,8 +68,9 @@ impl Certify {
             None => {
                 cx.ignore(Ignored::NoBatch);
                 let count = certificate.votes.first().map_or(0, |part| part.bits.count());
-                // Never asked for at once: the answer to the answer would go round as fast as the
-                // network carries it.
+                // Keep the certificate until its batch arrives, but do not request the batch at
+                // once. The answer to such a request contains the certificate again. That could
+                // trigger another request, in a loop as fast as the network.
                 let early = match is_named {
                     _ if certificate.certified(count, cx.id.committee.quorum()).is_empty() => None,
                     true => Some(fetcher.expect(cx.now, from.replica, digest)),
@@ -72,7 +84,7 @@ impl Certify {
         false
     }
 
-    /// Whether a certificate proves a payment of a batch whose slot no cut has passed.
+    /// Returns whether `certificate` certifies a payment of `batch` whose slot no cut has passed.
     pub(super) fn certifies_open(
         &self,
         cx: &Cx<'_>,
@@ -86,7 +98,7 @@ impl Certify {
         )
     }
 
-    /// Whether one of the slots that `bits` of a batch name is in no cut.
+    /// Returns whether `bits` selects a payment of `batch` whose slot no cut has passed.
     pub(crate) fn names_open(&self, cx: &Cx<'_>, batch: &Batch, bits: &Bitmap) -> bool {
         let slots = bits.iter().filter_map(|index| batch.payments.get(usize::from(index)));
         slots
@@ -94,7 +106,7 @@ impl Certify {
             .any(|slot| slot.seq >= cx.ledger.cut_seq(&slot.payer))
     }
 
-    /// Adds votes to a known batch.
+    /// Adds the votes of a certificate to its live batch, and counts them.
     pub(crate) fn merge_certificate(&mut self, cx: &mut Cx<'_>, certificate: Certificate) {
         let digest = certificate.header;
         for vote in certificate.votes() {
@@ -104,9 +116,12 @@ impl Certify {
         self.recount(cx, digest);
     }
 
-    /// Some voters may have sent this replica other votes than those in a certificate. If it proves
-    /// what the votes here do not, it is kept beside them, and handed on with them. So such voters
-    /// cannot keep a certificate from counting here.
+    /// Keeps a certificate if it certifies payments that the votes we have collected do not. From
+    /// then on, this replica serves it to peers along with those votes.
+    ///
+    /// This happens if a Byzantine voter has sent us a different vote than the one in the
+    /// certificate. We count only the first vote of each voter, so such a voter could otherwise
+    /// stop the certificate from counting here.
     pub(crate) fn keep_proof(&mut self, cx: &mut Cx<'_>, certificate: &Certificate) {
         let (quorum, me) = (cx.id.committee.quorum(), cx.me().replica);
         let Some(state) = self.batches.get_mut(&certificate.header) else { return };
@@ -142,8 +157,8 @@ impl Certify {
         state.proofs.push(proof);
     }
 
-    /// Adds one vote to a known batch. A second, different one is evidence against the voter and is
-    /// not counted.
+    /// Adds one vote to its live batch. A second, different vote of the same voter is recorded as
+    /// evidence and is not counted.
     pub(crate) fn merge_vote(&mut self, cx: &mut Cx<'_>, vote: Vote) {
         if vote.replica == cx.me().replica {
             self.check_own_vote(cx, &vote);
@@ -173,7 +188,8 @@ impl Certify {
         }
     }
 
-    /// Counts the votes of a batch again: bit by bit.
+    /// Recounts the votes of a batch for each payment, and handles the payments that are newly
+    /// certified.
     pub(crate) fn recount(&mut self, cx: &mut Cx<'_>, digest: Digest) {
         let quorum = cx.id.committee.quorum();
         let Some(state) = self.batches.get_mut(&digest) else { return };
@@ -192,9 +208,11 @@ impl Certify {
         self.on_certified(cx, digest, &fresh);
     }
 
+    /// Records the newly certified payments `fresh` at their slots, and queues their payers so that
+    /// the payments are applied.
     fn on_certified(&mut self, cx: &mut Cx<'_>, digest: Digest, fresh: &Bitmap) {
         let Certify { batches, slots, work, .. } = self;
-        // Nothing is applied through a guest.
+        // Payments are never applied through a guest.
         let Some(state) = batches.get(&digest).filter(|state| state.place == Place::Window) else {
             return;
         };
@@ -211,8 +229,9 @@ impl Certify {
                     entry.certified_at = entry.certified_at.or(Some((digest, index)))
                 }
                 Some(other) => {
-                    // Only beyond the fault bound. Both are kept as evidence; nothing is voted or
-                    // applied here any more.
+                    // Two payments are certified at one slot, which takes more faulty replicas than
+                    // the committee tolerates. Keep both as evidence, and stop voting and applying
+                    // at this slot.
                     entry.forked = true;
                     forks.push((slot, other, id));
                     continue;
@@ -232,12 +251,13 @@ impl Certify {
             });
         }
         for (slot, first, second) in forks {
-            self.two_certificates(cx, slot, first, second);
+            self.record_two_certificates(cx, slot, first, second);
         }
     }
 
-    /// Applies whatever has become applicable, then signs what is new as applied. What becomes
-    /// final by that funds more payments.
+    /// Applies every payment that has become applicable, and signs applied records for them. Those
+    /// records may make payments final and so fund further ones, so it repeats until nothing
+    /// changes.
     pub(crate) fn settle(&mut self, cx: &mut Cx<'_>) {
         loop {
             while let Some(payer) = self.work.pop_front() {
@@ -273,22 +293,24 @@ impl Certify {
             Ok(()) => {}
             Err(ApplyError::Unfunded { .. }) if planted(Bug::NegativeIntermediates) => {}
             Err(ApplyError::Unfunded { .. }) => {
-                // Its funding is final somewhere, or voters would not have accepted it. This
-                // replica hears of it, or the cut brings it.
+                // The voters saw enough funds, or they would have refused this payment. So an
+                // incoming payment is final at other replicas, but not here yet. This replica will
+                // learn of it from applied records or from the cut.
                 self.unfunded.insert(payer);
                 return false;
             }
             Err(ApplyError::Seq { .. }) => return false,
         }
         self.mark_applied(&slot, id);
-        self.done_in_pool(cx, &slot, &id);
+        self.remove_from_mempool(cx, &slot, &id);
         if is_final {
             self.credit(cx, &digest, index);
         }
         true
     }
 
-    /// A payment that is applied here is final: its payee may spend the money.
+    /// Credits the payee of a payment that is applied here and final, so that the payee can spend
+    /// the money. It does nothing for a payee in another shard.
     fn credit(&mut self, cx: &mut Cx<'_>, digest: &Digest, index: u16) {
         let Certify { batches, slots, .. } = self;
         let Some(payment) = batches.get(digest).and_then(|state| state.known(index)) else {
@@ -306,24 +328,29 @@ impl Certify {
         entry.credited = true;
         cx.ledger.credit(payment);
         if self.unfunded.remove(&payee) {
-            self.look_at(payee);
+            self.queue_for_apply(payee);
         }
         self.line_up(cx, payee);
     }
 
+    /// Signs, syncs and sends a new applied record for a batch, if this replica has applied more of
+    /// its payments than its last record names.
     fn sign_applied(&mut self, cx: &mut Cx<'_>, digest: &Digest) {
         let me = cx.me().replica;
         let Some(state) = self.batches.get(digest) else { return };
         let (mut bits, gateway) = (state.applied_bits(), state.batch.header.gateway);
         if cx.right.is_closing && !planted(Bug::ApplyAfterClosing) {
-            // Any other payment could become final without being in the committee's last cut.
+            // A closing committee signs only for slots that a cut has passed. Any other payment
+            // could become final without being in the committee's last cut.
             bits = bits.both(&state.passed);
         }
         let grown = state.applied.get(&me).is_none_or(|before| !bits.is_subset(&before.bits));
-        if bits.is_empty() || !grown || state.is_final_without_us(cx.id) || !cx.is_voting() {
+        let has_new_bits = grown && !bits.is_empty();
+        if !has_new_bits || state.is_final_without_us(cx.id) || !cx.is_voting() {
             return;
         }
-        // What was signed stays signed, also where a cut has voided the slot since.
+        // Keep all bits of our previous record, even where a cut has since voided the slot (rule
+        // applied-stays).
         if let Some(before) = state.applied.get(&me) {
             bits.join(&before.bits);
         }
@@ -341,7 +368,8 @@ impl Certify {
             cx.sync();
         }
         let message = Message::Applied(Box::new(applied.clone()));
-        // Where two are a quorum, the gateway's own record makes a payment final for each voter.
+        // In a triad, a voter sends its record only to the gateway. The other voter does not need
+        // it, because that voter's own record and the gateway's are already a quorum.
         if cx.id.is_pair_enough() && gateway != me {
             cx.send(cx.id.peer(gateway), message);
         } else {
@@ -350,7 +378,8 @@ impl Certify {
         self.merge_applied(cx, applied);
     }
 
-    /// Sends our applied record of a batch that is not final yet to all: its gateway may be gone.
+    /// Broadcasts our applied record of a batch whose payments are not all final yet, because the
+    /// batch's gateway may be gone.
     pub(crate) fn spread_applied(&self, cx: &mut Cx<'_>, digest: &Digest) {
         let Some(state) = self.batches.get(digest) else { return };
         if let Some(own) =
@@ -360,7 +389,7 @@ impl Certify {
         }
     }
 
-    /// A peer's applied record.
+    /// Handles an applied record from a peer.
     pub(crate) fn on_applied(&mut self, cx: &mut Cx<'_>, fetcher: &mut Fetcher, applied: Applied) {
         if applied.replica == cx.me().replica {
             cx.ignore(Ignored::Own);
@@ -369,10 +398,11 @@ impl Certify {
         }
         if let Some(state) = self.batches.get(&applied.header) {
             if state.lacks(&applied.bits) {
-                // Certified elsewhere, and neither certified nor applied here.
+                // The peer has applied a payment that is neither certified nor applied here, so
+                // fetch the certificate.
                 fetcher.hint(cx, applied.replica, applied.header);
             }
-            self.answer_told(cx, &applied);
+            self.answer_spared(cx, &applied);
             self.merge_applied(cx, applied);
             if !self.work.is_empty() {
                 self.settle(cx);
@@ -398,6 +428,8 @@ impl Certify {
         }
     }
 
+    /// Adds an applied record to its live batch. Payments that it makes final are reported, and
+    /// their payees credited.
     pub(super) fn merge_applied(&mut self, cx: &mut Cx<'_>, applied: Applied) {
         let quorum = cx.id.committee.quorum();
         let digest = applied.header;
@@ -443,10 +475,10 @@ impl Certify {
         for index in credited.iter() {
             self.credit(cx, &digest, index);
         }
-        self.tell_spared(cx, digest);
+        self.send_outcome_to_spared(cx, digest);
     }
 
-    /// All votes known for a live batch.
+    /// Returns all known votes for a live batch, as a certificate.
     pub(crate) fn certificate(&self, digest: &Digest) -> Option<Certificate> {
         let state = self.batches.get(digest)?;
         let header = &state.batch.header;
@@ -480,11 +512,14 @@ impl Certify {
         }
     }
 
-    /// A vote with our signature that somebody else holds: the store must have it.
+    /// Checks a vote of ours that a peer has sent back. If the store lacks it, the store has lost
+    /// data, and this replica stops voting for good.
     pub(crate) fn check_own_vote(&self, cx: &mut Cx<'_>, vote: &Vote) {
         let stored = stored::batch(cx.reader, &vote.header).and_then(|(_, own)| own);
         if stored.is_none() && cx.is_number_deleted(vote.gateway, vote.number) {
-            // Vote and number are deleted together. The batch may have come again since.
+            // The vote was pruned, not lost: pruning deletes a vote together with the row of its
+            // batch number. The store may still have the batch, if the batch was received again
+            // after the pruning.
             return;
         }
         let live = self.batches.get(&vote.header).and_then(|s| s.votes.get(&cx.me().replica));
@@ -496,14 +531,16 @@ impl Certify {
     }
 }
 
-/// An applied record with our signature that somebody else holds: the store must have it.
+/// Checks an applied record of ours that a peer has sent back. If the store lacks it and has not
+/// pruned it, this replica stops voting for good.
 pub(crate) fn check_own_applied(cx: &mut Cx<'_>, applied: &Applied) {
     let mine = stored::applied_by(cx.reader, &applied.header, cx.me().replica);
     let is_deleted = if planted(Bug::RetireForDeletedRecord) {
         mine.is_none() && applied.open_epoch <= stored::pruned(cx.reader)
     } else {
-        // A record that is here now says nothing of an older one, because a deleted batch can come
-        // back and be signed anew.
+        // The peer's record may have been pruned here even if the store has a record for this
+        // batch. After pruning, the batch may have been received again, and we may have signed a
+        // new record.
         stored::was_applied_deleted(cx.reader, applied.open_epoch)
     };
     if !is_deleted && mine.is_none_or(|mine| !applied.bits.is_subset(&mine.bits)) {
@@ -511,8 +548,8 @@ pub(crate) fn check_own_applied(cx: &mut Cx<'_>, applied: &Applied) {
     }
 }
 
-/// Stores an applied record of a batch that is not live, for receipts: the larger one if two come.
-/// Returns whether it did.
+/// Stores an applied record of a batch that is not live, for use in receipts. It replaces the
+/// signer's stored record only if it extends that one. Returns whether it was stored.
 pub(super) fn keep_applied(cx: &mut Cx<'_>, applied: &Applied) -> bool {
     let known = stored::applied_by(cx.reader, &applied.header, applied.replica);
     let is_new = known.is_none_or(|known| extends(applied, &known));
@@ -527,13 +564,14 @@ pub(super) fn keep_applied(cx: &mut Cx<'_>, applied: &Applied) -> bool {
     is_new
 }
 
+/// Sends our stored applied record for a batch, if there is one.
 fn send_applied(cx: &mut Cx<'_>, to: NodeId, digest: &Digest) {
     if let Some(applied) = stored::applied_by(cx.reader, digest, cx.me().replica) {
         cx.send(to, Message::Applied(Box::new(applied)));
     }
 }
 
-/// Bits with a quorum of votes.
+/// Returns the payments of a batch that have a quorum of votes.
 fn count_bits(state: &BatchState, quorum: usize) -> Bitmap {
     let count = state.count();
     let enough = state.votes.len() >= quorum;
@@ -550,14 +588,17 @@ fn count_bits(state: &BatchState, quorum: usize) -> Bitmap {
     }
 }
 
-/// Whether an applied record names all that `before` does, and more. Any other one is ignored: what
-/// it lacks was signed, and may have made payments final.
+/// Returns whether `applied` has all bits of `before`, and more. Only such a record may replace
+/// `before`, whose bits may have made payments final.
 fn extends(applied: &Applied, before: &Applied) -> bool {
     before.bits.is_subset(&applied.bits) && applied.bits != before.bits
 }
 
-/// The epoch in whose cut a final payment must be: the largest open epoch among the q smallest. A
-/// receipt is made of those records.
+/// Returns the latest epoch whose cut can include the final payment at `index`.
+///
+/// Each applied record carries its signer's *open epoch*, the first epoch for which the signer had
+/// not reported yet. A receipt uses the q records with the lowest open epochs among those that name
+/// the payment. The result is the highest of these q epochs.
 fn final_epoch<'a>(records: impl Iterator<Item = &'a Applied>, index: u16, quorum: usize) -> Epoch {
     let mut epochs: SmallVec<[Epoch; 9]> =
         records.filter(|record| record.bits.get(index)).map(|r| r.open_epoch).collect();

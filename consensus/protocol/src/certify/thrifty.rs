@@ -1,9 +1,9 @@
-//! Under load, a gateway of a triad asks one voter alone, and tells the other replica the outcome
-//! (protocol.md 3.4).
+//! An optimisation for a triad under load: the gateway requests a vote from only one voter, and
+//! sends the outcome to the other, *spared* replica afterwards (protocol.md 3.4).
 //!
-//! The second vote would add nothing to the quorum, and cost a sync, two signatures and a message.
-//! The name is that of Moraru et al., "There Is More Consensus in Egalitarian Parliaments",
-//! SOSP 2013.
+//! The gateway's vote and one more are a quorum, so a third would only cost a sync, two signatures
+//! and a message. The name "thrifty" is from Moraru et al., "There Is More Consensus in Egalitarian
+//! Parliaments", SOSP 2013.
 
 use super::{BatchState, Certify};
 use crate::context::{Cx, Identity, Timer};
@@ -14,31 +14,32 @@ use smt_types::{Digest, ReplicaIndex};
 /// Every batch whose number is a multiple of this goes to both voters, to find the faster one.
 const PROBE_EVERY: u64 = 64;
 
-/// What the voter may take beyond twice its usual time, microseconds.
+/// How much longer than twice its usual time the chosen voter may take, in microseconds.
 const GRACE_US: u64 = 4_000;
 
 /// The replica that was not asked to vote on a batch of ours.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Spared {
-    /// It is asked at this time, unless the batch is final by then.
+    /// The replica will be asked to vote at this time, unless the batch is final by then.
     Until(ReplicaIndex, u64),
-    /// It has been told that the batch is final, and does not answer.
+    /// The replica has been sent the proof that the batch is final, and will not answer.
     Told(ReplicaIndex),
 }
 
 impl BatchState {
-    /// Whether a batch of a triad is final without this replica. Then it signs nothing for it,
-    /// unless the gateway asks.
+    /// Returns whether a triad has made all payments of the batch final without this replica's
+    /// vote. This replica then signs nothing for the batch, unless the gateway requests it.
     pub(crate) fn is_final_without_us(&self, id: &Identity) -> bool {
         !self.voted && id.is_pair_enough() && self.finals.is_full()
     }
 }
 
 impl Certify {
-    /// Sends a new batch of ours to its voters.
-    pub(super) fn ask_voters(&mut self, cx: &mut Cx<'_>, digest: Digest, opening: Message) {
+    /// Sends a new batch of ours to the fastest voter alone if possible, and otherwise to all
+    /// voters.
+    pub(super) fn ask_voters(&mut self, cx: &mut Cx<'_>, digest: Digest, request: Message) {
         let Some(state) = self.batches.get_mut(&digest) else { return };
-        // A lone payment takes the faster of both answers.
+        // A batch with a single payment goes to both voters, so that the faster answer counts.
         let is_thrifty = cx.id.is_pair_enough()
             && state.count() > 1
             && !state.batch.header.number.0.is_multiple_of(PROBE_EVERY);
@@ -48,14 +49,16 @@ impl Certify {
             .committee
             .indices()
             .find(|replica| *replica != cx.me().replica && Some(*replica) != voter);
-        let (Some(voter), Some(other)) = (voter, other) else { return cx.broadcast(opening) };
-        cx.send(cx.id.peer(voter), opening);
+        let (Some(voter), Some(other)) = (voter, other) else { return cx.broadcast(request) };
+        cx.send(cx.id.peer(voter), request);
         let wait = self.answer_us.saturating_mul(2).saturating_add(GRACE_US);
         state.spared = Some(Spared::Until(other, cx.now.saturating_add(wait)));
         cx.arm(wait, Timer::Spared(digest));
     }
 
-    /// `voter` has answered a batch of ours that was not wholly certified before.
+    /// Handles the answer of `voter` to one of our batches that was not fully certified before. If
+    /// the batch is fully certified now, later batches go to this voter. Otherwise the spared
+    /// replica is asked to vote too.
     pub(super) fn note_answer(&mut self, cx: &mut Cx<'_>, digest: Digest, voter: ReplicaIndex) {
         if self.batches.get(&digest).is_some_and(|state| state.certified.is_full()) {
             self.fastest = Some(voter);
@@ -64,33 +67,34 @@ impl Certify {
         }
     }
 
-    /// The one voter is late, or has refused payments: the other replica is asked too.
+    /// Requests the spared replica's vote after all, because the chosen voter is late or has
+    /// refused payments.
     pub(crate) fn ask_spared(&mut self, cx: &mut Cx<'_>, digest: Digest) {
         let Some(state) = self.batches.get_mut(&digest) else { return };
         let Some(Spared::Until(other, _)) = state.spared else { return };
         (state.spared, self.fastest) = (None, None);
-        if let Some(opening) = self.opening(cx, &digest) {
-            cx.send(cx.id.peer(other), opening);
+        if let Some(request) = self.vote_request(cx, &digest) {
+            cx.send(cx.id.peer(other), request);
         }
     }
 
-    /// Once a batch of ours is final, the spared replica gets it. The proof goes first, so that the
-    /// batch gets no vote.
-    pub(super) fn tell_spared(&mut self, cx: &mut Cx<'_>, digest: Digest) {
+    /// Sends one of our batches to the spared replica once it is final. The applied records and the
+    /// certificate go first, so that the replica knows that it need not vote.
+    pub(super) fn send_outcome_to_spared(&mut self, cx: &mut Cx<'_>, digest: Digest) {
         let Some(state) = self.batches.get(&digest).filter(|state| state.finals.is_full()) else {
             return;
         };
         let Some(Spared::Until(other, due)) = state.spared else { return };
         let (to, me) = (cx.id.peer(other), cx.me().replica);
-        // Our own applied record has gone to all.
+        // Our own applied record has been broadcast already.
         for record in state.applied.values().filter(|record| record.replica != me) {
             cx.send(to, Message::Applied(Box::new(record.clone())));
         }
         if let Some(certificate) = self.certificate(&digest) {
             cx.send(to, Message::Certificate(Box::new(certificate)));
         }
-        if let Some(opening) = self.opening(cx, &digest) {
-            cx.send(to, opening);
+        if let Some(request) = self.vote_request(cx, &digest) {
+            cx.send(to, request);
         }
         cx.disarm(due, Timer::Spared(digest));
         if let Some(state) = self.batches.get_mut(&digest) {
@@ -98,9 +102,9 @@ impl Certify {
         }
     }
 
-    /// A replica that has been told signs only if it lacks a part of the proof. Our applied record
-    /// completes its receipts.
-    pub(super) fn answer_told(&self, cx: &mut Cx<'_>, applied: &Applied) {
+    /// Answers an applied record from a spared replica with our own, which completes its receipts.
+    /// A spared replica signs such a record only if part of the proof of finality did not reach it.
+    pub(super) fn answer_spared(&self, cx: &mut Cx<'_>, applied: &Applied) {
         let state = self
             .batches
             .get(&applied.header)

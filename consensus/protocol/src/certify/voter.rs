@@ -1,4 +1,12 @@
-//! The voter: one vote per (gateway, number), ever (protocol.md 3.3, 5.1).
+//! The voter's role: it receives batches and casts at most one vote per (gateway, batch number),
+//! ever (protocol.md 3.3, 5.1).
+//!
+//! A vote has one bit per payment. Accepting a payment *locks* its slot (payer, seq) against any
+//! other payment, until a cut *passes* the slot by moving the payer's next seq beyond it.
+//!
+//! A batch is *live* while it is in memory. The *window* is the bounded set of live batches through
+//! which a replica votes and applies payments, and each gateway has an equal share of it. A batch
+//! that gets no place there, but that the cut in progress needs, is loaded as a *guest*.
 
 use super::{BatchState, Certify, Need, Place};
 use crate::clocks::{Limit, Stamp};
@@ -6,7 +14,7 @@ use crate::context::Cx;
 use crate::effect::Ignored;
 use crate::fetch::{Early, Fetcher};
 use crate::planted::{Bug, planted};
-use crate::ports::Column;
+use crate::ports::{Column, Known};
 use crate::stored;
 use crate::table::Table;
 use crate::timeouts::Wait;
@@ -17,100 +25,213 @@ use smt_types::message::{Message, NodeId, VoteRefusal};
 use smt_types::vote::{Vote, VotePart};
 use smt_types::{Address, Amount, Bitmap, Bounded, Digest, ReplicaIndex, Seq, Signature};
 
+/// What a replica does with a batch that it has received.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum BatchOutcome {
+    /// This replica has not voted on the batch yet. The batch enters the window, unless it is there
+    /// already, and gets our vote if we may sign one.
+    New,
+    /// This replica has dealt with the same batch before, so it casts no new vote.
+    Duplicate,
+    /// The gateway has used this batch's number for another batch, or the number has been pruned so
+    /// that we cannot tell. This replica may have voted on a batch with that number, so it must not
+    /// vote on this one (rule one-vote).
+    Conflicting,
+    /// The batch gets no place in the window, but the cut in progress needs it. It is loaded as a
+    /// guest, without a vote.
+    NeededForCut,
+    /// The batch gets no place in the window for this reason, and is dropped.
+    Refused(Ignored),
+}
+
+impl BatchOutcome {
+    /// Returns whether the cut in progress may have been waiting for this batch.
+    pub(crate) fn may_advance_cut(self) -> bool {
+        matches!(self, BatchOutcome::New | BatchOutcome::NeededForCut)
+    }
+}
+
+/// What this replica knows about the (gateway, number) of a batch that it has received.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum NumberUse {
+    /// This replica has never accepted a batch with this number.
+    Unused,
+    /// The number belongs to the received batch.
+    ThisBatch,
+    /// The number belongs to the batch with this header digest, so the gateway has equivocated.
+    OtherBatch(Digest),
+    /// The number's row may have been pruned, so this replica may have voted on any batch with it.
+    Pruned,
+}
+
+/// A batch that has just been received, with what this replica knew about it beforehand.
+struct Received {
+    batch: Batch,
+    payments: BatchPayments,
+    digest: Digest,
+    gateway: NodeId,
+    /// The gateway's own vote, which travels with the batch in a triad.
+    gateway_vote: Option<Vote>,
+    /// Whether the gateway has sent the batch itself, rather than a peer that passes it on.
+    is_from_gateway: bool,
+    number: NumberUse,
+}
+
 impl Certify {
-    /// A gateway's batch: take it in and answer it. `first`: the gateway's own vote. Returns
-    /// whether the cut may go on.
+    /// Handles a batch from its gateway, or from a peer that passes it on. `need` tells whether the
+    /// cut in progress names the batch.
     pub(crate) fn on_batch(
         &mut self,
         cx: &mut Cx<'_>,
         fetcher: &mut Fetcher,
         from: NodeId,
         (batch, payments): (Batch, BatchPayments),
-        first: Option<Vote>,
+        gateway_vote: Option<Vote>,
         need: Need,
-    ) -> bool {
-        let header = &batch.header;
-        let digest = header.digest();
-        let BatchHeader { count, lamport, dense, .. } = *header;
-        let number = (header.gateway, header.number);
-        let gateway = NodeId { shard: from.shard, replica: header.gateway };
-        let live = self.batches.get(&digest).map(|state| state.voted);
-        let known = self.numbers.get(&number).copied().or_else(|| cx.numbered(number.0, number.1));
-        if let Some(other) = known.filter(|known| *known != digest) {
-            self.two_batches(cx, &batch, other);
+    ) -> BatchOutcome {
+        let digest = batch.header.digest();
+        let gateway = NodeId { shard: from.shard, replica: batch.header.gateway };
+        let number = self.number_use(cx, &batch.header, digest);
+        match number {
+            NumberUse::OtherBatch(other) => self.record_two_batches(cx, &batch, other),
+            // The batch has our own signature, but our store lacks it. This replica stops voting,
+            // but still handles the batch, because it must execute any cut that includes it.
+            NumberUse::Unused if gateway == cx.me() => cx.lost_record("a batch"),
+            NumberUse::Unused | NumberUse::ThisBatch | NumberUse::Pruned => {}
         }
-        let is_used = known.is_some() || cx.is_number_deleted(number.0, number.1);
-        if !is_used && gateway == cx.me() {
-            // From here on this replica does not vote. But it must execute cuts that hold this
-            // batch.
-            cx.lost_record("a batch");
+        let is_from_gateway = from == gateway;
+        let received =
+            Received { batch, payments, digest, gateway, gateway_vote, is_from_gateway, number };
+        let outcome = self.classify(cx, fetcher, &received, need);
+        match outcome {
+            BatchOutcome::New => self.on_new_batch(cx, fetcher, received),
+            BatchOutcome::Duplicate => self.on_duplicate_batch(cx, received),
+            BatchOutcome::Conflicting => self.ignore_batch(cx, digest, received.gateway_vote),
+            BatchOutcome::NeededForCut => self.on_needed_batch(cx, fetcher, received),
+            BatchOutcome::Refused(reason) => {
+                // Keep fetching the batch only if it was refused for lack of room.
+                if reason != Ignored::Full {
+                    fetcher.drop_hint(&digest);
+                }
+                cx.ignore(reason);
+            }
         }
+        outcome
+    }
+
+    /// Looks up which batch the number in `header` belongs to. `digest` is that header's digest.
+    fn number_use(&self, cx: &Cx<'_>, header: &BatchHeader, digest: Digest) -> NumberUse {
+        let BatchHeader { gateway, number, .. } = *header;
+        let live = self.numbers.get(&(gateway, number)).copied();
+        match live.or_else(|| cx.numbered(gateway, number)) {
+            Some(known) if known == digest => NumberUse::ThisBatch,
+            Some(other) => NumberUse::OtherBatch(other),
+            None if cx.is_number_deleted(gateway, number) => NumberUse::Pruned,
+            None => NumberUse::Unused,
+        }
+    }
+
+    /// Decides what to do with a received batch, without changing anything. Only the outcome `New`
+    /// leads to a vote, so this is what enforces one vote per (gateway, number).
+    fn classify(
+        &self,
+        cx: &Cx<'_>,
+        fetcher: &Fetcher,
+        received: &Received,
+        need: Need,
+    ) -> BatchOutcome {
+        let Received { ref batch, digest, is_from_gateway, number, .. } = *received;
+        let live = self.batches.get(&digest);
         let refusal = if live.is_some() {
             None
         } else {
-            self.why_no_place(cx, &batch, is_used, from == gateway || need != Need::None)
+            let is_used = number != NumberUse::Unused;
+            let is_wanted = is_from_gateway || need != Need::None;
+            self.why_no_place(cx, batch, is_used, is_wanted)
         };
-        if refusal.is_some() && self.is_needed(cx, fetcher, &batch, &digest, need) {
-            self.take_guest(cx, digest, batch);
-            if !is_used {
-                self.store_number(cx, &digest);
-            }
-            self.merge_early(cx, fetcher.take_early(&digest));
-            return true;
+        if refusal.is_some() && self.is_needed(cx, fetcher, batch, &digest, need) {
+            return BatchOutcome::NeededForCut;
         }
-        if is_used && (live != Some(false) || known != Some(digest)) && !planted(Bug::RecomputeVote)
-        {
-            cx.ignore(Ignored::Known);
-            if let Some(first) = first {
-                // The batch had come from somebody else, without it.
-                self.merge_vote(cx, first);
-                self.recount(cx, digest);
-                self.settle(cx);
-            }
-            // Only its gateway asks by sending it.
-            if from.replica == gateway.replica && known == Some(digest) {
-                self.answer_again(cx, gateway, &digest);
-            }
-            return false;
+        // A batch is live without our vote if, for example, it arrived while we could not sign.
+        let awaits_our_vote = live.is_some_and(|state| !state.voted);
+        let admission = refusal.map_or(BatchOutcome::New, BatchOutcome::Refused);
+        match number {
+            _ if planted(Bug::RecomputeVote) => admission,
+            NumberUse::Unused => admission,
+            NumberUse::ThisBatch if awaits_our_vote => BatchOutcome::New,
+            NumberUse::ThisBatch => BatchOutcome::Duplicate,
+            NumberUse::OtherBatch(_) | NumberUse::Pruned => BatchOutcome::Conflicting,
         }
-        if let Some(reason) = refusal {
-            if reason != Ignored::Full {
-                fetcher.drop_hint(&digest);
-            }
-            cx.ignore(reason);
-            return false;
-        }
-        // A batch that comes from somebody else, because we asked for it, is answered all the same:
-        // its gateway may still wait for this vote.
+    }
+
+    /// Puts a batch into the window and votes on it, unless it is final already or this replica may
+    /// not sign. A batch that a peer has passed on gets a vote too, because its gateway may still
+    /// be waiting for one.
+    fn on_new_batch(&mut self, cx: &mut Cx<'_>, fetcher: &mut Fetcher, received: Received) {
+        let Received { batch, payments, digest, gateway, gateway_vote, number, .. } = received;
+        let BatchHeader { count, lamport, dense, .. } = batch.header;
         let may_vote = payments.are_verified && cx.is_working();
-        if live.is_none() {
-            self.take_in(cx, batch, payments, digest, Place::Window);
+        let is_first_copy = matches!(number, NumberUse::Unused | NumberUse::Pruned);
+        if !self.batches.contains_key(&digest) {
+            self.make_live(cx, batch, payments, digest, Place::Window);
         }
-        if let Some(first) = first {
-            // Counted with ours.
-            self.merge_vote(cx, first);
+        if let Some(vote) = gateway_vote {
+            // The votes are counted after ours is added below.
+            self.merge_vote(cx, vote);
         }
         let early = fetcher.take_early(&digest);
-        if known.is_none()
+        let is_final_without_us = is_first_copy
             && cx.id.is_pair_enough()
-            && early.is_final(count, cx.id.committee.quorum())
-        {
-            // Nobody waits for this replica's vote (protocol.md 3.4).
+            && early.is_final(count, cx.id.committee.quorum());
+        if is_final_without_us {
+            // The other two replicas of the triad have made the batch final, so neither is waiting
+            // for our vote (protocol.md 3.4).
             fetcher.drop_hint(&digest);
             cx.clocks.merge_within(cx.now, Limit::Merge, Stamp::new(lamport, dense));
             self.store_batch(cx, &digest, None);
         } else if may_vote {
             self.vote_on(cx, digest, gateway);
-            // A batch that was final when it first came has no applied record of ours yet.
+            // If the batch was already final when its first copy arrived, we have not signed an
+            // applied record for it yet.
             self.dirty.insert(digest);
-        } else if known.is_none() {
+        } else if is_first_copy {
             self.store_batch(cx, &digest, None);
         }
         self.merge_early(cx, early);
-        true
     }
 
-    /// A batch has come: the records that came before it count now.
+    /// Handles another copy of a batch that this replica has dealt with before.
+    fn on_duplicate_batch(&mut self, cx: &mut Cx<'_>, received: Received) {
+        let Received { digest, gateway, gateway_vote, is_from_gateway, .. } = received;
+        self.ignore_batch(cx, digest, gateway_vote);
+        // A duplicate from the batch's gateway means that our vote was lost, so resend it.
+        if is_from_gateway {
+            self.resend_vote(cx, gateway, &digest);
+        }
+    }
+
+    /// Ignores a batch that must not get a new vote, but counts the gateway's vote that came with
+    /// it. That vote may be new, because a copy that a peer passes on does not carry it.
+    fn ignore_batch(&mut self, cx: &mut Cx<'_>, digest: Digest, gateway_vote: Option<Vote>) {
+        cx.ignore(Ignored::Known);
+        if let Some(vote) = gateway_vote {
+            self.merge_vote(cx, vote);
+            self.recount(cx, digest);
+            self.settle(cx);
+        }
+    }
+
+    /// Loads a batch as a guest of the cut in progress. It gets no vote, now or later.
+    fn on_needed_batch(&mut self, cx: &mut Cx<'_>, fetcher: &mut Fetcher, received: Received) {
+        let Received { batch, digest, number, .. } = received;
+        self.take_guest(cx, digest, batch);
+        if number == NumberUse::Unused {
+            self.store_number(cx, &digest);
+        }
+        self.merge_early(cx, fetcher.take_early(&digest));
+    }
+
+    /// Processes the certificate and the applied records that arrived before their batch.
     fn merge_early(&mut self, cx: &mut Cx<'_>, early: Early) {
         if let Some(certificate) = early.certificate {
             self.merge_certificate(cx, certificate);
@@ -119,8 +240,9 @@ impl Certify {
         self.settle(cx);
     }
 
-    /// Why a batch that is not live gets no place in the window. `is_used`: its number has been
-    /// answered. `is_wanted`: its gateway has sent it, or the cut names it.
+    /// Returns why a batch that is not live gets no place in the window, or `None` if it gets one.
+    /// `is_used` means that its number has been seen before. `is_wanted` means that its gateway has
+    /// sent it or the cut in progress names it.
     fn why_no_place(
         &self,
         cx: &Cx<'_>,
@@ -133,8 +255,9 @@ impl Certify {
         } else if !is_wanted
             && !self.names_open(cx, batch, &Bitmap::from_fn(batch.header.count, |_| true))
         {
-            // Otherwise a liar could fill an honest gateway's places with old batches that this
-            // replica has missed.
+            // Cuts have passed all of the batch's slots, so it is of no use. If such batches were
+            // admitted, a Byzantine replica could replay an honest gateway's old batches that we
+            // have missed, and so fill that gateway's share of the window.
             Some(Ignored::Decided)
         } else if self.is_overloaded(cx, batch.header.gateway) {
             Some(Ignored::Full)
@@ -143,8 +266,9 @@ impl Certify {
         }
     }
 
-    /// Whether a batch without a place must come in as a guest. What only a report or a proposal
-    /// names needs a certificate first, because a liar can name any number of batches.
+    /// Returns whether a batch without a place in the window must be loaded as a guest. If only a
+    /// report or a proposal names the batch, it also needs a certificate, because a Byzantine
+    /// replica can name any number of batches.
     fn is_needed(
         &self,
         cx: &Cx<'_>,
@@ -158,12 +282,12 @@ impl Certify {
                 .early_certificate(digest)
                 .is_some_and(|votes| self.certifies_open(cx, batch, votes))
         };
-        need == Need::Decided
-            || ((need == Need::Claimed || planted(Bug::TakeEveryCertifiedBatch)) && is_certified())
+        let is_claimed = need == Need::Claimed || planted(Bug::TakeEveryCertifiedBatch);
+        need == Need::Decided || (is_claimed && is_certified())
     }
 
-    /// Makes a batch live. Nothing is decided here.
-    pub(crate) fn take_in(
+    /// Makes a batch live and indexes its slots. It neither votes on the batch nor stores it.
+    pub(crate) fn make_live(
         &mut self,
         cx: &mut Cx<'_>,
         batch: Batch,
@@ -226,12 +350,14 @@ impl Certify {
             || load.payments >= cx.id.share_of(cx.id.params.window_payments)
     }
 
-    /// Stores a batch under its number. Of several with one number, that is the one voted on.
+    /// Stores a batch and assigns its number to it. If the gateway signs other batches with that
+    /// number, only this one can get our vote.
     fn store_batch(&mut self, cx: &mut Cx<'_>, digest: &Digest, vote: Option<Vote>) {
         self.keep_batch(cx, digest, vote);
         self.store_number(cx, digest);
     }
 
+    /// Records in the store that a live batch's number belongs to that batch.
     fn store_number(&self, cx: &mut Cx<'_>, digest: &Digest) {
         let Some(state) = self.batches.get(digest) else { return };
         let key = stored::number_key(
@@ -242,13 +368,15 @@ impl Certify {
         cx.write(stored::put(Column::Number, key, digest));
     }
 
+    /// Stores a live batch with our vote, if any, and marks it to be reloaded after a restart.
     pub(super) fn keep_batch(&self, cx: &mut Cx<'_>, digest: &Digest, vote: Option<Vote>) {
         let Some(state) = self.batches.get(digest) else { return };
         cx.write(stored::put(Column::Batch, digest.0.to_vec(), &(&state.batch, &vote)));
         cx.write(stored::put(Column::Live, digest.0.to_vec(), &(state.place == Place::Window)));
     }
 
-    /// Votes on a live batch. Batch and vote are one synced record, and the vote leaves after it.
+    /// Votes on a live batch. The batch and the vote are synced as one record before the vote is
+    /// sent.
     pub(crate) fn vote_on(&mut self, cx: &mut Cx<'_>, digest: Digest, gateway: NodeId) {
         let Some(state) = self.batches.get(&digest) else { return };
         let header = state.batch.header.clone();
@@ -287,70 +415,93 @@ impl Certify {
         self.recount(cx, digest);
     }
 
-    /// Which payments of a batch this replica accepts now, and advice for the others. Depends on
-    /// the state alone.
+    /// Decides which payments of a batch this replica accepts (protocol.md 3.3). Returns their
+    /// bits, and the reason for each refusal. It changes nothing and depends only on the current
+    /// state.
     fn judge(&self, cx: &Cx<'_>, digest: &Digest) -> (Bitmap, Vec<(u16, VoteRefusal)>) {
         let Some(state) = self.batches.get(digest) else { return (Bitmap::zeros(0), Vec::new()) };
         let mut bits = Bitmap::zeros(state.count());
         let mut advice = Vec::new();
-        // Per payer: next seq and money left, as far as this batch has been accepted.
+        // Each payer's next seq and remaining balance, after the payments of this batch that have
+        // been accepted so far.
         let mut runs: Table<Address, (Seq, Amount)> = Table::new();
         runs.reserve(state.slots.len());
-        let network = &cx.id.network;
         for index in 0..state.count() {
             let Some((payment, id, slot)) = state.item(index) else { continue };
-            let (next, left) = runs.get(&slot.payer).copied().unwrap_or_else(|| {
+            let before = runs.get(&slot.payer).copied().unwrap_or_else(|| {
                 let live = cx.ledger.account(&slot.payer).unwrap_or_default();
                 (live.next_seq, live.balance)
             });
-            let entry = self.slots.get(&slot);
-            let other_lock =
-                entry.and_then(|e| e.lock).filter(|lock| *lock != id && !planted(Bug::IgnoreLock));
-            let in_the_way =
-                || {
-                    let other = self.payment_at(cx.reader, &slot, |other| *other != id);
-                    Some(other.map_or(VoteRefusal::Frozen, |payment| {
-                        VoteRefusal::Locked(Box::new(payment))
-                    }))
-                };
-            let refusal = if slot.payer.shard(network.level) != cx.me().shard
-                || payment.payment.network != network.id
-            {
-                Some(VoteRefusal::Frozen)
-            } else if entry.is_some_and(|e| e.void) {
-                Some(VoteRefusal::SeqPassed(next))
-            } else if self.is_frozen(&slot) {
-                Some(VoteRefusal::Frozen)
-            } else if entry.is_some_and(|e| e.certified == Some(id) || e.applied == Some(id)) {
-                Some(VoteRefusal::Certified)
-            } else if entry.is_some_and(|e| e.forked || e.certified.is_some()) {
-                in_the_way()
-            } else if slot.seq < next {
-                Some(VoteRefusal::SeqPassed(next))
-            } else if slot.seq > next {
-                Some(VoteRefusal::SeqTooHigh(next))
-            } else if other_lock.is_some() {
-                in_the_way()
-            } else if payment.payment.check_form(&slot.payer).is_err() {
-                Some(VoteRefusal::Frozen)
-            } else {
-                match (left.after_paying(payment.payment.amount, network.limits.fee()), next.next())
-                {
-                    (Some(rest), Some(after)) => {
-                        runs.insert(slot.payer, (after, rest));
-                        bits.set(index);
-                        None
-                    }
-                    _ => Some(VoteRefusal::Unfunded),
+            match self.judge_payment(cx, Known { slot, id, payment: &payment.payment }, before) {
+                Ok(after) => {
+                    runs.insert(slot.payer, after);
+                    bits.set(index);
                 }
-            };
-            advice.extend(refusal.map(|refusal| (index, refusal)));
+                Err(refusal) => advice.push((index, refusal)),
+            }
         }
         (bits, advice)
     }
 
-    /// Batches whose certificates explain the bits refused as certified, but for payments that `to`
-    /// is known to have applied.
+    /// Decides whether this replica accepts one payment, given its payer's next seq and balance.
+    /// Returns the seq and balance after the payment, or the reason for refusing it. `VoteRefusal`
+    /// has no variant for a payment that could never be valid, so such a payment is refused as
+    /// `Frozen`.
+    fn judge_payment(
+        &self,
+        cx: &Cx<'_>,
+        Known { slot, id, payment }: Known<'_>,
+        (next, balance): (Seq, Amount),
+    ) -> Result<(Seq, Amount), VoteRefusal> {
+        let network = &cx.id.network;
+        let is_for_this_shard =
+            slot.payer.shard(network.level) == cx.me().shard && payment.network == network.id;
+        if !is_for_this_shard {
+            return Err(VoteRefusal::Frozen);
+        }
+        let entry = self.slots.get(&slot);
+        let is_void = entry.is_some_and(|entry| entry.void);
+        if is_void {
+            return Err(VoteRefusal::SeqPassed(next));
+        }
+        if self.is_frozen(&slot) {
+            return Err(VoteRefusal::Frozen);
+        }
+        let is_certified =
+            entry.is_some_and(|entry| entry.certified == Some(id) || entry.applied == Some(id));
+        if is_certified {
+            return Err(VoteRefusal::Certified);
+        }
+        let conflict = || {
+            let other = self.payment_at(cx.reader, &slot, |other| *other != id);
+            other.map_or(VoteRefusal::Frozen, |other| VoteRefusal::Locked(Box::new(other)))
+        };
+        let is_other_certified =
+            entry.is_some_and(|entry| entry.forked || entry.certified.is_some());
+        if is_other_certified {
+            return Err(conflict());
+        }
+        if slot.seq < next {
+            return Err(VoteRefusal::SeqPassed(next));
+        }
+        if slot.seq > next {
+            return Err(VoteRefusal::SeqTooHigh(next));
+        }
+        // Never vote for two payments at one slot. Any two quorums share an honest voter, so this
+        // is what keeps both from being certified (rule lock).
+        let is_other_locked = entry.and_then(|entry| entry.lock).is_some_and(|lock| lock != id);
+        if is_other_locked && !planted(Bug::IgnoreLock) {
+            return Err(conflict());
+        }
+        if payment.check_form(&slot.payer).is_err() {
+            return Err(VoteRefusal::Frozen);
+        }
+        let rest = balance.after_paying(payment.amount, network.limits.fee());
+        next.next().zip(rest).ok_or(VoteRefusal::Unfunded)
+    }
+
+    /// Returns the batches that hold the certificates of the payments which we refused as already
+    /// certified. Payments that `to` is known to have applied are left out.
     fn certificates_for(
         &self,
         digest: &Digest,
@@ -375,6 +526,7 @@ impl Certify {
         found
     }
 
+    /// Sends our vote to the gateway, followed by the batches in `certificates` with their votes.
     fn send_vote(
         &self,
         cx: &mut Cx<'_>,
@@ -389,8 +541,10 @@ impl Certify {
         }
     }
 
-    /// The batch has been answered before: the same bytes go out again.
-    fn answer_again(&mut self, cx: &mut Cx<'_>, gateway: NodeId, digest: &Digest) {
+    /// Resends our stored vote on a batch to its gateway. The vote is never recomputed, because it
+    /// might turn out differently. The reasons for our refusals are recomputed, which is safe
+    /// because they are not signed.
+    fn resend_vote(&mut self, cx: &mut Cx<'_>, gateway: NodeId, digest: &Digest) {
         if gateway == cx.me() {
             return;
         }
@@ -404,8 +558,10 @@ impl Certify {
                 .collect(),
             false => Vec::new(),
         };
-        // Not at once: two batches with one payment, each the reason why the other was refused,
-        // would be answered with one another for ever.
+        // Limit how often we send the certificates that explain our refusals. Each is sent with its
+        // batch, and receiving that batch can make the peer resend a vote in turn. If two batches
+        // share a payment and each explains a refusal in the other, they would be sent back and
+        // forth for ever.
         let again = cx.wait_us(Wait::Answer);
         let due = self.batches.get_mut(digest).is_some_and(|state| {
             let due = cx.now >= state.reasons_at.saturating_add(again);
@@ -416,8 +572,9 @@ impl Certify {
         self.send_vote(cx, gateway, vote, advice, &held);
     }
 
-    /// A gateway has signed two batches with one number.
-    fn two_batches(&mut self, cx: &mut Cx<'_>, batch: &Batch, other: Digest) {
+    /// Records evidence that a gateway has signed both `batch` and the batch `other` with one
+    /// number.
+    fn record_two_batches(&mut self, cx: &mut Cx<'_>, batch: &Batch, other: Digest) {
         let stored = match self.batches.get(&other) {
             Some(state) => Some(state.batch.clone()),
             None => stored::batch(cx.reader, &other).map(|(batch, _)| batch),
@@ -431,8 +588,8 @@ impl Certify {
     }
 }
 
-/// Whether a batch has two payments at one slot. No honest gateway makes such a batch, and the work
-/// for a slot grows with its payments.
+/// Returns whether a batch has two payments at one slot. No honest gateway makes such a batch, and
+/// it is refused because the work for a slot grows with the number of its payments.
 fn repeats_a_slot(batch: &Batch) -> bool {
     let mut slots: Vec<_> = batch
         .payments

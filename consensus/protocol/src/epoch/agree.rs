@@ -1,6 +1,9 @@
-//! Agreement on the value of a cut: proposal and two phases (protocol.md 4.2, 4.3).
-//! [`super::vote_keeper`] says which votes and views allow what; here values are judged, and
-//! records signed, stored and sent.
+//! Agreement on the value of a cut: the proposal, then the prepare and commit phases (protocol.md
+//! 4.2, 4.3).
+//!
+//! The proposer of a view merges a quorum (q) of *reports*, in which replicas list what they have
+//! applied, into the *value* of the cut. [`super::vote_keeper`] tracks the votes and views, and
+//! decides what they allow. This module validates values, and signs, stores and sends the records.
 
 use super::EpochState;
 use super::value::{Held, check};
@@ -20,20 +23,24 @@ use smt_types::message::{Message, NodeId};
 use smt_types::report::Report;
 use smt_types::{Bounded, CutValue, Digest, LogHead, ReplicaIndex, Signature, View};
 
-/// How long a proposer waits for more than q reports, microseconds.
+/// How long a proposer waits for further reports beyond the first q, in microseconds.
 const REPORT_GRACE_US: u64 = 10_000;
 
-/// The same while missing reports could complete a quorum for something that its own report asks
-/// for.
+/// How long a proposer waits for further reports when they could complete the quorum for a new
+/// sequencer, a reconfiguration or a void slot, in microseconds. See `awaits_quorum`.
 const QUORUM_GRACE_US: u64 = 2_000_000;
 
-/// A replica counts as up if it has reported within this time before the last epoch, microseconds.
+/// A replica counts as up if it has sent a report within one epoch plus this time, in microseconds.
 const UP_US: u64 = 5_000_000;
 
 impl EpochState {
-    /// Whether the proposer's report asks for something that takes q reports, and those still
-    /// missing could complete them: another sequencer, a reconfiguration, or a void slot. Liars may
-    /// be the fastest, so the first q reports must not decide that.
+    /// Returns whether the proposer should wait for more reports than those in `backed`, for which
+    /// it has all data.
+    ///
+    /// Three outcomes need q reports that call for them: a new sequencer, a reconfiguration and a
+    /// void slot. The proposer waits if its own report calls for such an outcome, and the missing
+    /// reports could complete that quorum. Otherwise Byzantine replicas could block the outcome by
+    /// always being among the first q to report.
     fn awaits_quorum(&self, cx: &Cx<'_>, backed: &[&Report], log: &LogHead) -> bool {
         let Some(own) = self.reports.get(&cx.me().replica) else { return false };
         let committee = &cx.id.committee;
@@ -54,8 +61,8 @@ impl EpochState {
             backed.iter().filter(|report| agrees(report)).count() < committee.quorum()
                 && committee.indices().filter(may_agree).count() >= committee.quorum()
         };
-        // A sequencer that has just died must not hold up the cut. It is the last to suspect itself
-        // anyway.
+        // Do not wait for the sequencer's report. It may just have crashed, and it is the last to
+        // suspect itself anyway.
         let sequencer =
             Some(log.sequencer).filter(|_| self.announced.is_none() && log.patience < PATIENCE_MAX);
         let lists_all = |report: &Report| own.contested.iter().all(|slot| report.lists(slot));
@@ -74,7 +81,8 @@ impl EpochState {
 }
 
 impl Parts {
-    /// Takes whatever step of the cut has become possible.
+    /// Advances the cut in progress as far as possible: executes it if it is decided, and otherwise
+    /// proposes or prepares.
     pub(crate) fn poll_epoch(&mut self, cx: &mut Cx<'_>) {
         if self.order.log.is_forked() {
             self.epoch.stop_cuts(cx, "there are two entries at one position of the log".to_owned());
@@ -88,16 +96,18 @@ impl Parts {
         self.try_prepare(cx);
     }
 
-    /// Proposes if it is our turn, q reports are here and their certificates too.
+    /// Proposes a value if this replica is the view's proposer and has q reports with their
+    /// certificates.
     fn try_propose(&mut self, cx: &mut Cx<'_>) {
         let (epoch, view, me) = (self.epoch.current(), self.epoch.keeper.view(), cx.me().replica);
-        if !cx.is_voting()
-            || self.epoch.forked
-            || !self.epoch.is_proposer(cx.id, view)
-            || self.epoch.proposals.contains_key(&view)
-            || !self.epoch.reports.contains_key(&me)
-            || stored::cut_vote(cx.reader, epoch, view, Phase::Prepare).is_some()
-        {
+        let may_sign = cx.is_voting() && !self.epoch.forked;
+        if !may_sign || !self.epoch.is_proposer(cx.id, view) {
+            return;
+        }
+        let has_proposed = self.epoch.proposals.contains_key(&view);
+        let has_reported = self.epoch.reports.contains_key(&me);
+        let has_prepared = || stored::cut_vote(cx.reader, epoch, view, Phase::Prepare).is_some();
+        if has_proposed || !has_reported || has_prepared() {
             return;
         }
         let view_changes =
@@ -106,7 +116,8 @@ impl Parts {
             None => return,
             Some(Opening::Bound(prepared)) => {
                 let Some(value) = self.epoch.values.get(&prepared).cloned() else { return };
-                // What it names may be missing here: whoever prepared it has it.
+                // This replica may lack data that the value names. The replicas that prepared the
+                // value have it.
                 cx.ask_soon();
                 (value, Vec::new())
             }
@@ -126,7 +137,8 @@ impl Parts {
             signature: Signature([0; 64]),
         };
         proposal.signature = cx.id.signer.sign(&proposal.digest());
-        // Durable: a restarted proposer repeats it, and never gives its stamp to another value.
+        // Sync the proposal first, so that after a restart this replica resends the same one and
+        // never gives its stamp to another value.
         cx.write(stored::put(Column::Proposal, Vec::new(), &proposal));
         cx.sync();
         cx.broadcast(Message::Proposal(Box::new(proposal.clone())));
@@ -134,8 +146,9 @@ impl Parts {
         self.epoch.proposals.insert(view, proposal);
     }
 
-    /// A new value, with the reports it is the union of. More than q are welcome: each puts more
-    /// payments into this cut.
+    /// Builds a new value, and returns it with the reports that it merges. Returns `None` if the
+    /// proposer has to wait. It uses more than q reports if it can, because each may add payments
+    /// to the cut.
     fn own_value(&mut self, cx: &mut Cx<'_>) -> Option<(CutValue, Vec<Report>)> {
         let Parts { certify, epoch, links, order, .. } = self;
         let quorum = cx.id.committee.quorum();
@@ -145,12 +158,13 @@ impl Parts {
         let held = Held { certify, order };
         let backed: Vec<&Report> =
             epoch.reports.values().filter(|report| held.backs(cx, report)).collect();
-        let all = backed.len().saturating_add(usize::from(epoch.left_out(cx.id).is_some()))
-            >= cx.id.committee.size();
+        let has_all_reports =
+            backed.len().saturating_add(usize::from(epoch.left_out(cx.id).is_some()))
+                >= cx.id.committee.size();
         let awaits =
             epoch.awaits_quorum(cx, &backed, order.log.cut()) && !planted(Bug::FirstQuorumDecides);
-        // Credits that this replica has missed can be fetched in a round trip, and would otherwise
-        // wait for the next cut.
+        // Wait for reported credits that this replica lacks. Fetching them takes one round trip,
+        // and otherwise they would have to wait for the next cut.
         let lacks_credits = links.lacks_reported(cx, &backed);
         let fetching = if lacks_credits {
             cx.wait_us(Wait::Answer).saturating_add(cx.id.params.ask_us / 4)
@@ -158,9 +172,11 @@ impl Parts {
             0
         };
         let grace = if awaits { QUORUM_GRACE_US } else { REPORT_GRACE_US.max(fetching) };
-        let waited = cx.now.saturating_sub(epoch.last_report_at) >= grace;
-        if backed.len() < quorum || ((!all || lacks_credits) && !waited) {
-            // Looked at again then, or when another report is here, and not with every payment.
+        let is_grace_over = cx.now.saturating_sub(epoch.last_report_at) >= grace;
+        let expects_more = !has_all_reports || lacks_credits;
+        if backed.len() < quorum || (expects_more && !is_grace_over) {
+            // Check again when the timer fires or another report arrives, rather than after every
+            // payment message.
             epoch.propose_at = cx.now.saturating_add(REPORT_GRACE_US / 2);
             if !epoch.propose_armed {
                 epoch.propose_armed = true;
@@ -194,22 +210,20 @@ impl Parts {
         Some((value, chosen))
     }
 
-    /// A proposal for the current epoch.
+    /// Handles a proposal from a peer. Each view keeps its first valid proposal.
     pub(crate) fn on_proposal(&mut self, cx: &mut Cx<'_>, from: NodeId, proposal: Proposal) {
         if !self.epoch.is_current(cx, from, proposal.epoch) {
             return;
         }
         let keeper = &self.epoch.keeper;
-        let right = proposal.replica == self.epoch.proposer(cx.id, proposal.view);
-        let near = proposal.view >= keeper.view() && keeper.is_near(proposal.view);
-        // The proposer's signature does not cover the reports and view changes in a proposal.
-        // Anybody else who passes it on could leave some out, and such a copy must not replace the
-        // whole one.
-        if !right
-            || !near
-            || proposal.replica == cx.me().replica
-            || proposal.replica != from.replica
-        {
+        let is_by_proposer = proposal.replica == self.epoch.proposer(cx.id, proposal.view);
+        let is_relevant_view = proposal.view >= keeper.view() && keeper.is_near(proposal.view);
+        // Accept a proposal only directly from its proposer. The signature does not cover the
+        // reports and view changes inside it, so a relay could remove some, and such a copy must
+        // not displace the complete one.
+        let is_from_signer = proposal.replica == from.replica;
+        let is_own = proposal.replica == cx.me().replica;
+        if !is_by_proposer || !is_relevant_view || !is_from_signer || is_own {
             cx.ignore(Ignored::OtherView);
             return;
         }
@@ -219,7 +233,9 @@ impl Parts {
         self.follow_views(cx);
         let Parts { certify, epoch, order, .. } = self;
         let known = epoch.proposals.get(&proposal.view);
-        if known.is_none_or(|known| !epoch.is_valid(cx, Held { certify, order }, known)) {
+        let has_valid_proposal =
+            known.is_some_and(|known| epoch.is_valid(cx, Held { certify, order }, known));
+        if !has_valid_proposal {
             if let Some(old) = known.map(|old| old.value.digest())
                 && !epoch.keeper.is_voted(&old)
             {
@@ -235,8 +251,8 @@ impl Parts {
         self.poll_epoch(cx);
     }
 
-    /// Prepares the proposal of the current view if it is valid and everything it names is held
-    /// here.
+    /// Votes to prepare the current view's proposal, if it is valid and this replica has everything
+    /// that it names.
     fn try_prepare(&mut self, cx: &mut Cx<'_>) {
         let Parts { certify, epoch, links, order, .. } = self;
         let (number, view) = (epoch.current(), epoch.keeper.view());
@@ -245,8 +261,8 @@ impl Parts {
         }
         let voted = epoch.keeper.has_cast(view, Phase::Prepare);
         let Some(proposal) = epoch.proposals.get(&view).filter(|_| !voted) else { return };
-        // Every message of a payment leads here. While something is missing that costs one look-up;
-        // the rest is computed when all is here.
+        // Every payment message triggers this function. While a batch is still missing, one look-up
+        // is enough to return early.
         if let Some((of, lacking)) = &epoch.lacking
             && *of == view
             && !certify.holds_entry(lacking)
@@ -258,8 +274,14 @@ impl Parts {
         }
         let lacking = proposal.value.bits.iter().find(|entry| !certify.holds_entry(entry));
         epoch.lacking = lacking.map(|entry| (view, entry.clone()));
-        // What is vouched for must not depend on this replica's own header, because a source could
-        // give each replica another one.
+        let has_all_batches = epoch.lacking.is_none();
+        if !has_all_batches {
+            return;
+        }
+        // If the proposal *vouches* for credits, which means it proves that an honest replica has
+        // verified them, it is enough to have fetched them. They are not checked against our header
+        // of their source shard, because a faulty source could give each replica a different
+        // header.
         let stamp = Stamp::new(proposal.value.lamport, proposal.value.dense);
         let has_credits = |point| match epoch.vouches(cx.id, proposal, point) {
             true => links.has_fetched(point),
@@ -268,14 +290,16 @@ impl Parts {
                     && links.stamp(cx, point).is_none_or(|header| stamp.is_above(header))
             }
         };
-        if epoch.lacking.is_some()
-            || !proposal.value.consumed.iter().all(has_credits)
-            || !links.keeps_within_supply(cx, epoch.header.supply, &proposal.value)
-            // Also one that is proposed again, without reports. All that is held here is stored
-            // before the vote leaves.
-            || order.log.missing(proposal.value.log.end).is_some()
-            || !epoch.is_valid(cx, Held { certify, order }, proposal)
+        let has_all_credits = proposal.value.consumed.iter().all(has_credits);
+        if !has_all_credits || !links.keeps_within_supply(cx, epoch.header.supply, &proposal.value)
         {
+            return;
+        }
+        // This replica must have all log entries that the value names, even if the value is
+        // proposed again without reports. The entries are then durable too, because all entries in
+        // memory are stored before the vote is sent.
+        let has_whole_log = order.log.missing(proposal.value.log.end).is_none();
+        if !has_whole_log || !epoch.is_valid(cx, Held { certify, order }, proposal) {
             return;
         }
         let value = proposal.value.digest();
@@ -283,15 +307,17 @@ impl Parts {
             epoch.note_fork(cx, &error);
             return;
         }
-        // The value may have to be proposed again. Who then holds other entries takes these only
-        // with the proof that they are fixed.
+        // Store the quorum of votes that proves the value's log entries to be the only ones at
+        // their positions. We may have to propose this value again in a later view. A replica that
+        // holds different entries then accepts ours only with that proof.
         if proposal.value.log.end != order.log.cut().end && !planted(Bug::PrepareWithoutProof) {
             order.store_proof(cx);
         }
         self.cast(cx, view, Phase::Prepare, value);
     }
 
-    /// Signs, stores and sends a cut vote; one per (epoch, view, phase), ever.
+    /// Signs, stores and broadcasts a cut vote. A replica must never cast two for one (epoch, view,
+    /// phase).
     fn cast(&mut self, cx: &mut Cx<'_>, view: View, phase: Phase, value: Digest) {
         let (epoch, me) = (self.epoch.current(), cx.me().replica);
         let mut vote = CutVote {
@@ -311,7 +337,7 @@ impl Parts {
         self.count_cut_vote(cx, vote);
     }
 
-    /// A peer's cut vote.
+    /// Handles a cut vote from a peer.
     pub(crate) fn on_cut_vote(&mut self, cx: &mut Cx<'_>, from: NodeId, vote: CutVote) {
         if vote.replica == cx.me().replica {
             cx.ignore(Ignored::Own);
@@ -333,6 +359,7 @@ impl Parts {
         self.poll_epoch(cx);
     }
 
+    /// Counts a cut vote, which may be our own, and acts on a quorum or a double vote.
     fn count_cut_vote(&mut self, cx: &mut Cx<'_>, vote: CutVote) {
         let replica = vote.replica;
         match self.epoch.keeper.count(vote) {
@@ -345,7 +372,8 @@ impl Parts {
         }
     }
 
-    /// q prepares: remember the value as prepared, and commit to it if still in that view.
+    /// Handles a quorum of prepare votes. Stores the value as prepared, and commits to it unless
+    /// this replica has left that view.
     fn on_prepared(&mut self, cx: &mut Cx<'_>, certificate: PhaseCertificate) {
         let (epoch, view, value) = (self.epoch.current(), certificate.view, certificate.value);
         let Some(content) = self.epoch.values.get(&value) else { return };
@@ -369,11 +397,11 @@ impl Parts {
         }
     }
 
-    /// q commits: decided.
+    /// Handles a quorum of commit votes, which decides the cut.
     fn on_committed(&mut self, cx: &mut Cx<'_>, commits: PhaseCertificate) {
         let Some(value) = self.epoch.values.get(&commits.value).cloned() else {
-            // The value itself was lost on the way: ask for the decision.
-            self.epoch.fell_behind(cx, commits.epoch);
+            // This replica has not received the value itself, so request the decision from peers.
+            self.epoch.note_claimed_epoch(cx, commits.epoch);
             return;
         };
         if self.epoch.decision.is_none() {

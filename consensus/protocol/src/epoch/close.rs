@@ -1,5 +1,12 @@
-//! New keys for a seat, new rules and new budgets: one cut announces them, and they hold after the
-//! next (protocol.md 10).
+//! Reconfigurations: new keys for a seat, new rules or new budgets (protocol.md 10).
+//!
+//! Operators *approve* a reconfiguration, and their replicas list it in their reports. A cut with a
+//! quorum (q) of such reports *announces* it, and it takes effect after the following cut. New keys
+//! make a new committee, so that following cut is then the old committee's *closing* cut. Its
+//! certified header and the new keys form the *hand-over*, which proves the change to other shards.
+//!
+//! New rules begin with a new term of the log. Replicas run entries ahead of cuts, so only a
+//! position in the log is the same moment for all of them.
 
 use super::EpochState;
 use crate::context::{Cx, Identity, Timer};
@@ -18,15 +25,14 @@ use smt_types::{
     Succession, View,
 };
 
-/// How far the cut after a closing one may lift its stamp above the wall clock, microseconds.
+/// The furthest that the cut after a closing one may have to be stamped ahead of the wall clock, in
+/// microseconds. That cut must be stamped in the next round of the global cut, so replicas delay
+/// their reports until the next round is this near.
 const LIFT_US: u64 = 1_000_000;
 
 impl EpochState {
-    // ---
-    // approvals ------------------------------------------------------------------------------------------------
-
-    /// Whether a reconfiguration can be announced now: none is under way, and this one has not been
-    /// made.
+    /// Returns whether `approval` can be announced now: no other reconfiguration is in progress,
+    /// and this one has not been made yet.
     fn applies(&self, cx: &Cx<'_>, approval: &Reconfiguration) -> bool {
         if self.announced.is_some() && !planted(Bug::AnnounceTwice) {
             return false;
@@ -38,7 +44,7 @@ impl EpochState {
         }
     }
 
-    /// What this replica's next report approves, ascending.
+    /// Returns the reconfigurations that this replica's next report approves, in ascending order.
     pub(super) fn approvals(&self, cx: &Cx<'_>) -> Vec<Reconfiguration> {
         let open = self.approved.iter().filter(|approval| self.applies(cx, approval));
         let mut approvals: Vec<Reconfiguration> = open.cloned().collect();
@@ -47,8 +53,8 @@ impl EpochState {
         approvals
     }
 
-    /// What the cut that joins `reports` announces: the smallest reconfiguration that q of them
-    /// approve.
+    /// Returns the reconfiguration that a cut of `reports` announces: of those that q reports
+    /// approve, the one with the smallest encoding.
     pub(super) fn announcement<'a>(
         &self,
         cx: &Cx<'_>,
@@ -67,15 +73,13 @@ impl EpochState {
         passed.min_by_key(|approval| approval.to_bytes()).cloned()
     }
 
-    // --- the epoch after an
-    // announcement --------------------------------------------------------------------------
-
     /// The seat that is being replaced, from the announcement until the next committee takes over.
     pub(super) fn replaced(&self) -> Option<ReplicaIndex> {
         self.announced.as_ref()?.seat()
     }
 
-    /// The seat of which nothing counts in this epoch.
+    /// Returns the seat whose records do not count in this epoch. In a triad, that is the seat that
+    /// is being replaced (rule left-out).
     pub(super) fn left_out(&self, id: &Identity) -> Option<ReplicaIndex> {
         if planted(Bug::LeaveOutOfNine) {
             self.replaced()
@@ -97,14 +101,15 @@ impl EpochState {
         if Some(usual) == self.replaced() { next() } else { usual }
     }
 
-    /// Whether a report can join this epoch's cut. After an announcement all suspect the sequencer,
-    /// so that no entry is final beyond that cut.
+    /// Returns whether a report may be part of this epoch's cut. After an announcement, every
+    /// report must suspect the sequencer, so that no log entry beyond that cut can become final.
     pub(super) fn admits(&self, id: &Identity, report: &Report) -> bool {
         let fits_log = report.doubt || self.announced.is_none();
         fits_log && (Some(report.replica) != self.left_out(id) || planted(Bug::JoinForgetfulReport))
     }
 
-    /// Whether a message has a vote or a view change for this epoch of the seat that is left out.
+    /// Returns whether a message relies on a vote or a view change that the left-out seat has
+    /// signed for this epoch.
     pub(crate) fn rests_on_left_out(&self, id: &Identity, message: &Message) -> bool {
         let (Some(seat), epoch) = (self.left_out(id), self.current()) else { return false };
         let in_quorum =
@@ -125,7 +130,7 @@ impl EpochState {
         }
     }
 
-    /// The announced rules, if this program does not know them.
+    /// Returns the announced rules if this release does not support them.
     pub(super) fn unknown_rules(&self) -> Option<Rules> {
         match self.announced {
             Some(Reconfiguration::Rules(rules)) if rules > Rules::NEWEST => Some(rules),
@@ -133,7 +138,8 @@ impl EpochState {
         }
     }
 
-    /// Works out what this replica may still sign. Called after a start, a report and a cut.
+    /// Updates what this replica may still sign during a reconfiguration. Call it after a start, a
+    /// report and a cut.
     pub(super) fn limit_signing(&self, cx: &mut Cx<'_>) {
         let me = cx.me().replica;
         cx.right.is_left_out = self.left_out(cx.id) == Some(me);
@@ -148,17 +154,15 @@ impl EpochState {
         }
     }
 
-    /// The committee that follows if this epoch's cut is a closing one.
+    /// Returns the next committee if the cut of epoch `closing` closes the current one.
     pub(super) fn successor(&self, id: &Identity, closing: Epoch) -> Option<Committee> {
         let Some(Reconfiguration::Seat(change)) = &self.announced else { return None };
         id.succession.after(change, closing.next()?).ok()
     }
 
-    // --- the first epoch of a new
-    // committee -----------------------------------------------------------------------
-
-    /// After a closing header: the end of its round. The next header is stamped later, so that a
-    /// global cut has the closing one.
+    /// If the newest header is a closing one, returns the end of its round of the global cut. The
+    /// next header must be stamped after that, so that this round's global cut contains the closing
+    /// header.
     pub(super) fn closing_round_end(&self, id: &Identity) -> Option<u64> {
         let round = round_us(id.params.epoch_us);
         let is_closing = self.header.is_closing() && !planted(Bug::SkipClosingHeader);
@@ -167,8 +171,9 @@ impl EpochState {
 
     /// Whether this replica may sign its first report of this epoch now.
     pub(super) fn may_report(&self, cx: &Cx<'_>) -> bool {
-        // Earlier, a stamp in the next round would be far from the wall clock. If that was set
-        // back, waiting does not help.
+        // The cut after a closing header must be stamped in the next round of the global cut. Wait
+        // until that round is near, or the stamp would be far ahead of the wall clock. Do not wait
+        // if the wall clock has been set back, because waiting does not help then.
         let is_set_back = self.header.dense.time_us > cx.now.saturating_add(2 * MAX_DRIFT_US);
         let is_due = is_set_back
             || self
@@ -183,7 +188,7 @@ impl EpochState {
 }
 
 impl Parts {
-    /// A hand-over of any shard.
+    /// Handles a hand-over of this or another shard: stores it, and passes it on where needed.
     pub(crate) fn on_hand_over(&mut self, cx: &mut Cx<'_>, from: NodeId, hand_over: HandOver) {
         let (me, shard, epoch) = (cx.me(), hand_over.header.shard, hand_over.header.epoch);
         if stored::has_hand_over(cx.reader, shard, epoch) {
@@ -192,8 +197,8 @@ impl Parts {
         }
         if shard == me.shard {
             self.epoch.shown = self.epoch.shown.max(epoch);
-            self.epoch.fell_behind(cx, epoch);
-            // The next step finds it in the store.
+            self.epoch.note_claimed_epoch(cx, epoch);
+            // Trigger another step, which will find the hand-over in the store.
             cx.arm(1, Timer::Certify(epoch));
             let seat = hand_over.members.get(usize::from(me.replica.0));
             if epoch > self.epoch.decided
@@ -203,18 +208,22 @@ impl Parts {
             }
         } else if cx.id.network.level > cx.id.network.routes.district_levels && !from.is_follower()
         {
-            // Not all shards are adjacent to its own. One that was fetched, in a follower's name,
-            // is no news to others.
+            // In a large network, not all shards are adjacent to the shard that handed over, so
+            // pass the hand-over on. A hand-over whose sender has a follower's id is not passed on.
+            // It was fetched on request, so the other shards have it already.
             spread(cx, &hand_over);
         } else if from.shard != me.shard {
-            // The replaced seat tells nobody, so one replica here does not hear of it otherwise.
+            // Each replica of the other shard sends the hand-over to its partner in our committee,
+            // but the replaced seat sends nothing. Broadcast the hand-over, so that this seat's
+            // partner gets it too.
             cx.broadcast(Message::HandOver(Box::new(hand_over.clone())));
         }
         keep(cx, hand_over);
     }
 
-    /// This replica's committee has made its last cut. Returns the committees up to the next one,
-    /// once the closing header is certified.
+    /// Completes the hand-over after this replica's committee has made its last cut. Once the
+    /// closing header is certified, this sends the hand-over out and returns the shard's committees
+    /// including the next one.
     pub(crate) fn hand_over(&mut self, cx: &mut Cx<'_>) -> Option<Succession> {
         let (here, closing) = (cx.me().shard, self.epoch.decided);
         let mut hand_overs = stored::hand_overs(cx.reader, here);
@@ -231,8 +240,8 @@ impl Parts {
                 self.header_is_certified(cx, certified);
             }
             (None, Some(CertifiedHeader { header, signatures, .. })) => {
-                // A replica that has fetched this state does not know the new keys. It asks for the
-                // hand-over.
+                // A replica that has fetched this state from peers does not know the new keys, and
+                // requests the hand-over instead.
                 if let Some(next) = self.epoch.successor(cx.id, closing) {
                     let members = Bounded::truncated(next.members().to_vec());
                     let hand_over = HandOver { header, signatures, members };
@@ -250,8 +259,8 @@ impl Parts {
         Some(succession)
     }
 
-    /// The next committee has taken over: nothing that the old one has voted for or locked counts
-    /// any more. Waiting payments and operations stay.
+    /// Resets all parts for the committee that has just taken over. The old committee's votes and
+    /// locks no longer count, but waiting payments and operations are kept.
     pub(crate) fn open_committee(&mut self, cx: &mut Cx<'_>) {
         cx.ledger.drop_live();
         cx.restore_misbehaviour();
@@ -263,19 +272,19 @@ impl Parts {
     }
 }
 
-/// Why a replica whose key has been replaced does not vote.
+/// Returns the message that explains why a replica whose key has been replaced does not vote.
 pub(crate) fn replaced_with(closing: Epoch) -> String {
     format!("its key was replaced after epoch {closing}; it follows the shard")
 }
 
-/// Stores a hand-over for ever.
+/// Stores a hand-over, which is never pruned, and notifies the driver.
 fn keep(cx: &mut Cx<'_>, hand_over: HandOver) {
     cx.write(stored::put_hand_over(&hand_over));
     cx.sync();
     cx.event(Event::HandOver(Box::new(hand_over)));
 }
 
-/// Sends a hand-over to the own committee, and to one replica of each adjacent shard.
+/// Sends a hand-over to our own committee, and to one replica of each adjacent shard.
 fn spread(cx: &mut Cx<'_>, hand_over: &HandOver) {
     let (id, message) = (cx.id, Message::HandOver(Box::new(hand_over.clone())));
     if id.node.is_follower() {

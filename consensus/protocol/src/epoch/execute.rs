@@ -1,4 +1,8 @@
-//! Executing a decided cut (protocol.md 4.5).
+//! Executes a decided cut: applies its value to the ledger, derives the header, and moves on to the
+//! next epoch (protocol.md 4.5).
+//!
+//! The ledger hashes a large cut in *slices*, one per step, so that payments can proceed in
+//! between. A *closing* cut is the last one of a committee.
 
 use super::OpenHeader;
 use crate::certify::{Certify, Place, Position, SlotState};
@@ -14,24 +18,27 @@ use smt_types::cut::Decision;
 use smt_types::hash::{self, Domain};
 use smt_types::{CutValue, Digest, Reconfiguration, SnapshotHeader};
 
-/// Shortest wait between two steps of a cut, microseconds.
+/// The shortest pause between two steps of executing a cut, in microseconds.
 pub(super) const PACE_US: u64 = 2_000;
 
-/// Wait after a slice of a cut, in microseconds for each of its accounts. It is longer than the
-/// slice takes: all replicas execute a cut at the same time, and payments would queue up behind it.
+/// The pause after a slice of a cut, in microseconds per account in the slice. It is longer than
+/// the slice itself takes, because all replicas execute a cut at the same time and payments would
+/// otherwise queue up.
 const REST_US: u64 = 4;
 
 /// The payments that a value names.
 #[derive(Default)]
 pub(super) struct Named<'a> {
     pub(super) payments: Vec<Known<'a>>,
-    /// Of each its batch, as an index of `batches`, and its index there.
+    /// The position of each payment: an index into `batches`, and the payment's index in that
+    /// batch.
     positions: Vec<(u16, u16)>,
     batches: Vec<Digest>,
 }
 
 impl<'a> Named<'a> {
-    /// `None` if a batch is not held.
+    /// Collects the payments that `value` names. Returns `None` if one of their batches is not in
+    /// memory.
     pub(super) fn of(certify: &'a Certify, value: &CutValue) -> Option<Named<'a>> {
         let count = value.bits.iter().map(|entry| entry.bits.ones() as usize).sum();
         let mut named = Named {
@@ -51,7 +58,7 @@ impl<'a> Named<'a> {
         Some(named)
     }
 
-    /// What the index needs of a payment that joined.
+    /// Returns what the index needs to know about a payment that the cut has included.
     fn joined(&self, joined: &Joined) -> Option<JoinedPayment> {
         let index = usize::try_from(joined.index).ok()?;
         let payee = self.payments.get(index)?.payment.payee;
@@ -65,7 +72,7 @@ impl<'a> Named<'a> {
 }
 
 impl Parts {
-    /// A decided cut from a peer.
+    /// Handles a decision that a peer has sent.
     pub(crate) fn on_decision(&mut self, cx: &mut Cx<'_>, decision: Decision) {
         if decision.value.epoch != self.epoch.current() || self.epoch.decision.is_some() {
             let is_early = decision.value.epoch > self.epoch.current();
@@ -77,17 +84,19 @@ impl Parts {
             return;
         }
         if decision.value.base != self.epoch.base {
-            // Agreed on by a quorum upon another past than ours: beyond the fault bound.
+            // A quorum has built on a different previous cut than ours, which takes more faulty
+            // replicas than the committee tolerates.
             self.epoch.diverge(cx, "a decided cut extends another past than this replica's");
             return;
         }
         self.decide(cx, decision);
     }
 
-    /// A cut is decided. It is executed as soon as everything that it names is here.
+    /// Records the decision of the cut in progress. The cut is executed as soon as this replica has
+    /// everything that it names.
     pub(super) fn decide(&mut self, cx: &mut Cx<'_>, decision: Decision) {
         for entry in decision.value.bits.iter() {
-            // What this replica has forgotten it still has.
+            // A batch that has been evicted from memory may still be in the store.
             if !self.certify.batches.contains_key(&entry.header)
                 && let Some((batch, _)) = stored::batch(cx.reader, &entry.header)
             {
@@ -100,11 +109,12 @@ impl Parts {
         cx.ask_within(0);
     }
 
-    /// Begins to execute the decision if everything that it names is here, and its entries have
-    /// run.
+    /// Starts to execute the decided cut, if this replica has all its batches and credits and has
+    /// run its log entries.
     pub(super) fn try_execute(&mut self, cx: &mut Cx<'_>) {
         let Parts { certify, epoch, links, order, .. } = self;
-        // From the end, because missing batches arrive from the front, and each leads here.
+        // Check the last batch first. Missing batches arrive in order and each arrival triggers
+        // this check, so the last batch is the most likely to be missing.
         let is_here = |value: &CutValue| {
             value.bits.iter().rev().all(|e| certify.batches.contains_key(&e.header))
         };
@@ -112,8 +122,8 @@ impl Parts {
             .decision
             .as_ref()
             .filter(|_| epoch.executing.is_none() && epoch.unknown_rules().is_none());
-        // The log comes first: every payment's message leads here while the cut waits for the
-        // executor, and the rest costs much more.
+        // Check the log first, because that is much cheaper. While the cut waits for the executor,
+        // every payment message triggers this function.
         let waiting =
             waiting.filter(|decision| order.cover(cx, &decision.value) && is_here(&decision.value));
         let Some(Decision { value, .. }) = waiting else { return };
@@ -142,7 +152,8 @@ impl Parts {
                 self.execute(cx);
             }
             Err(error) => {
-                // Decided by a quorum, and not possible on our state: beyond the fault bound.
+                // A quorum has decided a value that does not fit our state, which takes more faulty
+                // replicas than the committee tolerates.
                 epoch.decision = None;
                 epoch.stop_cuts(cx, error.to_string());
                 epoch.diverge(cx, "a decided cut cannot be executed on this replica's state");
@@ -150,15 +161,15 @@ impl Parts {
         }
     }
 
-    /// Goes on with the cut that is being executed. Once the ledger is done, this replica takes up
-    /// the next one.
+    /// Executes the next slice of the decided cut. After the last slice, it stores the cut, signs
+    /// its header and begins the next epoch.
     pub(crate) fn execute(&mut self, cx: &mut Cx<'_>) {
         let Parts { certify, epoch, links, order, .. } = self;
         let Some(owed) = epoch.executing.take() else { return };
         let mut writes = Vec::new();
         let Some(snapshot) = cx.ledger.continue_cut(&mut writes) else {
             epoch.executing = Some(owed);
-            // A replica that is behind hurries.
+            // A replica that is behind takes only the shortest pause.
             let slice =
                 if epoch.claimed > epoch.current() { 0 } else { cx.id.params.cut_slice as u64 };
             cx.arm(slice.saturating_mul(REST_US).max(PACE_US), Timer::Execute);
@@ -169,7 +180,8 @@ impl Parts {
         cx.effects.writes.append(&mut writes);
         let digest = value.digest();
         cx.write(stored::put(Column::Cut, stored::epoch_key(value.epoch), &decision));
-        // For those who ask later what they have signed.
+        // Store the peers' commit votes. A peer that restarts asks us for the newest records that
+        // it has signed, to detect whether its store has lost data.
         let me = cx.me().replica;
         for vote in decision.commits.votes().filter(|vote| vote.replica != me) {
             cx.write(stored::put(Column::Seen, vec![vote.replica.0], &vote));
@@ -178,8 +190,9 @@ impl Parts {
             epoch.announced.clone_from(&value.announced);
         }
         let next = epoch.successor(cx.id, value.epoch);
-        // Other shards take no earlier header of a closed committee, so its last one shows all
-        // credits.
+        // A header normally lists only the channels that its cut has changed. A closing header
+        // lists them all, because once a committee has closed, other shards accept only its last
+        // header as proof of credits.
         let changes = if next.is_some() { cx.ledger.channels() } else { snapshot.changes };
         let header = SnapshotHeader {
             epoch: value.epoch,
@@ -203,10 +216,10 @@ impl Parts {
         for credit in owed.credits() {
             let (id, epoch) = (credit.payment, value.epoch);
             cx.event(Event::Credited { id, payee: credit.payee, amount: credit.amount, epoch });
-            certify.look_at(credit.payee);
+            certify.queue_for_apply(credit.payee);
         }
-        owed.paid().iter().for_each(|credit| certify.look_at(credit.payee));
-        owed.fee_account().into_iter().for_each(|account| certify.look_at(account));
+        owed.paid().iter().for_each(|credit| certify.queue_for_apply(credit.payee));
+        owed.fee_account().into_iter().for_each(|account| certify.queue_for_apply(account));
         certify.index.owe(cx, owed);
         certify.close_batches(cx, value);
         certify.note_passed(cx);
@@ -217,7 +230,9 @@ impl Parts {
         epoch.base = digest;
         epoch.header = header.clone();
         if header.is_closing() {
-            // What the closing report kept from being signed as applied may be in this cut.
+            // Since it reported for the closing cut, this replica has signed applied records only
+            // for payments that are in a cut. This cut may have added such payments, so check every
+            // batch for a new record to sign.
             certify.dirty.extend(certify.batches.keys());
         } else {
             epoch.announced.clone_from(&value.announced);
@@ -231,24 +246,26 @@ impl Parts {
             cx.arm(1, Timer::Report);
         }
         certify.settle(cx);
-        // Where two are a quorum, only the gateway has been sent who applied what. If it is gone,
-        // receipts of payments in this cut would lack a signature until the timers of its batches
-        // are due.
+        // In a triad, voters send their applied records only to the gateway. If it has crashed, the
+        // receipts for this cut's payments would lack a signature until the batches' timers fire.
+        // So broadcast our records now.
         if cx.id.is_pair_enough() {
             for entry in value.bits.iter() {
                 certify.spread_applied(cx, &entry.header);
             }
         }
-        // Entries may have waited for this cut, and it may have brought something to deliver.
-        order.go_on(cx);
-        // In a step of its own, since it takes milliseconds.
+        // Log entries may have been waiting for this cut, and the cut may have brought messages to
+        // deliver.
+        order.advance(cx);
+        // Evict batches in a separate step, because that takes milliseconds.
         cx.arm(PACE_US, Timer::Forget);
         if epoch.claimed > epoch.decided {
             cx.ask_within(0);
         }
     }
 
-    /// Drops what no cut needs any more. One that is being executed needs its batches.
+    /// Evicts the batches that no cut needs any more. It does nothing while a cut is being
+    /// executed, because that cut still needs its batches.
     pub(crate) fn forget(&mut self, cx: &mut Cx<'_>) {
         if self.epoch.executing.is_none() {
             self.certify.forget(
@@ -261,31 +278,32 @@ impl Parts {
 }
 
 impl Certify {
-    /// The payments of a cut hold their slots.
+    /// Marks the payments of an executed cut as certified, applied and credited at their slots.
     fn close_slots(&mut self, cx: &mut Cx<'_>, owed: &Owed) {
         for payments in owed.payments().chunks(PREFETCH_MAX) {
             self.slots
                 .prefetch_values(payments.iter().map(|payment| &payment.slot), SlotState::touch);
             for JoinedPayment { slot, id, payee, .. } in payments {
-                self.locks.stir(cx, *payee);
+                self.locks.wake_if_sleeping(cx, *payee);
                 let entry = self.slots.entry(*slot).or_default();
                 entry.certified.get_or_insert(*id);
                 entry.credited = true;
-                // Mostly this replica has applied it: then only the ledger needs the cut.
+                // Usually this replica has applied the payment already, and nothing is left to do
+                // here.
                 if entry.applied != Some(*id) {
                     self.mark_applied(slot, *id);
-                    self.done_in_pool(cx, slot, id);
-                    self.look_at(slot.payer);
+                    self.remove_from_mempool(cx, slot, id);
+                    self.queue_for_apply(slot.payer);
                 }
             }
         }
     }
 
-    /// What a cut holds of batches is certified, and may bring funds that this replica had not
-    /// seen.
+    /// Marks the payments of an executed cut as certified in their batches. Also retries the payers
+    /// that lacked funds, because the cut may have brought some.
     fn close_batches(&mut self, cx: &mut Cx<'_>, value: &CutValue) {
         for payer in std::mem::take(&mut self.unfunded) {
-            self.look_at(payer);
+            self.queue_for_apply(payer);
         }
         if planted(Bug::ForgetLateBits) {
             self.listed.extend(value.bits.iter().map(|entry| entry.header));
@@ -295,7 +313,8 @@ impl Certify {
                 state.decided.join(&entry.bits);
                 state.decided_at = value.epoch;
                 if state.place != Place::Window {
-                    // Its payments can be signed as applied only now.
+                    // The batch is in memory only for this cut, so an applied record for its
+                    // payments can be signed only now.
                     self.dirty.insert(entry.header);
                 }
             }

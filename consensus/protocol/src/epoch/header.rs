@@ -1,4 +1,8 @@
-//! Snapshot headers: signed, certified, published (protocol.md 4.6).
+//! Signs, certifies and publishes snapshot headers (protocol.md 4.6).
+//!
+//! Each replica computes the header of a cut by executing it. The header is *open* until a quorum
+//! (q) has signed it, and *certified* from then on. A *closing* header is the last one of a
+//! committee.
 
 use super::{EpochState, OPEN_HEADERS_MAX, OpenHeader};
 use crate::context::{Cx, Timer};
@@ -13,16 +17,18 @@ use smt_types::message::{Message, NodeId};
 use smt_types::{Bounded, Digest, Epoch, PaymentId, SnapshotHeader, View};
 use std::collections::BTreeMap;
 
-/// Epochs after the newest decided one for which header signatures are kept.
+/// How many epochs beyond the newest executed cut this replica keeps header signatures for.
 const SIGNATURES_AHEAD: u64 = 4;
 
 impl EpochState {
+    /// Stores the header of an executed cut, and signs and broadcasts it if this replica may sign.
     pub(super) fn sign_header(&mut self, cx: &mut Cx<'_>, mut open: OpenHeader) {
         let epoch = open.header.epoch;
         if cx.is_voting() && !self.diverged && open.header.is_of(&cx.id.committee) {
             let signature = open.header.sign(cx.me().replica, cx.id.signer.as_ref());
             let signed = SignedHeader { header: open.header.clone(), signature };
-            // Where later ones have their quorum, who still lacks this one asks for it.
+            // Do not broadcast if this header or a later one is certified already. A replica that
+            // still lacks the signature will request it.
             if epoch > self.shown {
                 cx.broadcast(Message::HeaderSignature(Box::new(signed.clone())));
             }
@@ -34,9 +40,11 @@ impl EpochState {
             signed: open.signed.clone(),
         };
         cx.write(stored::put(Column::OwnHeader, stored::epoch_key(epoch), &stored));
-        // The cut and the header are one synced record: what was decided is never decided again.
+        // Sync the cut and its header as one record, so that a decided epoch is never decided again
+        // after a crash.
         cx.sync();
-        // In a step of its own: certifying reads the credits that this step has just written.
+        // Certify in a separate step, because that reads the credits which this step has only just
+        // written.
         cx.arm(1, Timer::Certify(epoch));
         self.open_headers.insert(epoch, open);
         while self.open_headers.len() > OPEN_HEADERS_MAX {
@@ -44,7 +52,7 @@ impl EpochState {
         }
     }
 
-    /// Signs headers of cuts that were executed before this replica might sign.
+    /// Signs the headers of the cuts that this replica executed while it was not allowed to sign.
     pub(crate) fn sign_open_headers(&mut self, cx: &mut Cx<'_>) {
         let unsigned = self.open_headers.extract_if(.., |_, open| open.signed.is_none());
         let unsigned: Vec<OpenHeader> = unsigned.map(|(_, open)| open).collect();
@@ -53,25 +61,32 @@ impl EpochState {
         }
     }
 
-    /// Whether a header is of a committee before this replica's, and not one that it has computed
-    /// and still lacks signatures for. Old keys may have leaked: what else they sign proves
-    /// nothing.
+    /// Returns whether a header must be ignored because it is of an earlier committee, whose keys
+    /// may have leaked. The exception is a header that this replica has computed itself and that is
+    /// still open.
     fn is_stale(&self, cx: &Cx<'_>, header: &SnapshotHeader) -> bool {
         let is_open =
             self.open_headers.get(&header.epoch).is_some_and(|open| open.header == *header);
         header.epoch < cx.id.committee.since() && !is_open
     }
 
-    /// Whether a signature of a header counts.
+    /// Returns whether a signature counts towards a header's quorum. In a triad, the seat that is
+    /// being replaced does not count for the closing header.
     fn counts(&self, cx: &Cx<'_>, header: &SnapshotHeader, signature: &HeaderSignature) -> bool {
         !header.is_closing()
             || header.epoch != self.decided
             || Some(signature.replica) != self.left_out(cx.id)
     }
 
-    /// Two certified headers of one epoch, which takes more faulty replicas than the committee
-    /// bears: evidence against whoever signed both.
-    fn two_headers(&mut self, cx: &mut Cx<'_>, first: &CertifiedHeader, second: &CertifiedHeader) {
+    /// Handles two different certified headers of one epoch, which takes more faulty replicas than
+    /// the committee tolerates. Records evidence against each replica that signed both, and stops
+    /// the shard's cuts.
+    fn record_two_headers(
+        &mut self,
+        cx: &mut Cx<'_>,
+        first: &CertifiedHeader,
+        second: &CertifiedHeader,
+    ) {
         let signed = |by: &CertifiedHeader, signature: &HeaderSignature| SignedHeader {
             header: by.header.clone(),
             signature: signature.clone(),
@@ -85,7 +100,8 @@ impl EpochState {
         self.stop_cuts(cx, format!("two headers of epoch {} are certified", first.header.epoch));
     }
 
-    /// Publishes a certified header if nobody else has.
+    /// Publishes a certified header, unless this replica has meanwhile received it from another
+    /// one.
     pub(crate) fn on_publish_timer(&mut self, cx: &mut Cx<'_>, epoch: Epoch) {
         if self.unpublished.remove(&epoch)
             && let Some(header) = stored::header(cx.reader, cx.me().shard, epoch)
@@ -96,7 +112,7 @@ impl EpochState {
 }
 
 impl Parts {
-    /// A peer's signature of a header of our shard.
+    /// Handles a peer's signature of a header of our shard.
     pub(crate) fn on_header_signature(
         &mut self,
         cx: &mut Cx<'_>,
@@ -115,7 +131,8 @@ impl Parts {
         if let Some(header) = stored::header(cx.reader, cx.me().shard, epoch) {
             if header.header == signed.header {
                 cx.ignore(Ignored::Known);
-                // Whoever still sends it lacks the quorum.
+                // A peer that still sends signatures does not have the certified header yet, so
+                // send it the header.
                 let has = header.signatures.iter().any(|s| s.replica == replica);
                 if !has || from.replica == replica {
                     cx.send(from, Message::Header(Box::new(header)));
@@ -128,7 +145,7 @@ impl Parts {
             }
             return;
         }
-        self.epoch.fell_behind(cx, epoch);
+        self.epoch.note_claimed_epoch(cx, epoch);
         if epoch.0 > self.epoch.decided.0.saturating_add(SIGNATURES_AHEAD) {
             cx.ignore(Ignored::Early);
             return;
@@ -143,7 +160,8 @@ impl Parts {
         self.certify_header(cx, epoch);
     }
 
-    /// Certifies our header of `epoch` if q signatures of it are here.
+    /// Certifies our header of `epoch` if q replicas have signed it. If q have signed a different
+    /// header, this replica has diverged and stops voting.
     pub(crate) fn certify_header(&mut self, cx: &mut Cx<'_>, epoch: Epoch) {
         let quorum = cx.id.committee.quorum();
         let Some(open) = self.epoch.open_headers.get(&epoch) else { return };
@@ -175,7 +193,7 @@ impl Parts {
         self.header_is_certified(cx, certified);
     }
 
-    /// A certified header of any shard.
+    /// Handles a certified header of this or another shard.
     pub(crate) fn on_header(&mut self, cx: &mut Cx<'_>, certified: CertifiedHeader) {
         let header = &certified.header;
         if header.shard != cx.me().shard {
@@ -198,13 +216,14 @@ impl Parts {
         cx.clocks.see_header(&certified);
         if header.epoch > self.epoch.decided {
             cx.ignore(Ignored::Early);
-            self.epoch.fell_behind(cx, header.epoch);
+            self.epoch.note_claimed_epoch(cx, header.epoch);
             return;
         }
         self.header_is_certified(cx, certified);
     }
 
-    /// A header of our shard has its quorum, by our count or from a peer.
+    /// Stores and publishes a certified header of our shard, and sends out its credits. The
+    /// signatures may have been collected here or by a peer.
     pub(super) fn header_is_certified(&mut self, cx: &mut Cx<'_>, certified: CertifiedHeader) {
         let epoch = certified.header.epoch;
         let state = &mut self.epoch;
@@ -213,12 +232,13 @@ impl Parts {
             if known.header == certified.header {
                 cx.ignore(Ignored::Known);
             } else {
-                state.two_headers(cx, &known, &certified);
+                state.record_two_headers(cx, &known, &certified);
             }
             return;
         }
-        // A crash may have taken the certificate of a header that is no longer open: a peer's copy
-        // replaces it.
+        // A crash may have lost the quorum's signatures for a header that is no longer in
+        // `open_headers`. In that case, read our header from the store, so that the peer's
+        // certified copy can replace the lost one.
         let stored = || stored::own_header(cx.reader, epoch).map(OpenHeader::from);
         let Some(open) = state.open_headers.remove(&epoch).or_else(stored) else { return };
         if open.header != certified.header {
@@ -239,8 +259,9 @@ impl Parts {
             cx.event(Event::Stages { stage: Stage::Snapshotted, batch, epoch, payments });
         }
         cx.event(Event::Header(Box::new(certified.clone())));
-        // One replica publishes at once, the others only if they have not seen it by gossip: equal
-        // headers with different signers are different messages.
+        // Only one replica publishes the header immediately. The others publish it later, and only
+        // if gossip has not brought it to them by then. If all published it, gossip could not
+        // deduplicate the copies, because they may have different sets of signatures.
         if cx.id.committee.proposer(epoch, View(0)) == cx.me().replica {
             cx.out(Effect::Publish(Box::new(certified.clone())));
         } else {
@@ -248,7 +269,7 @@ impl Parts {
             cx.arm(cx.wait_us(Wait::Publish), Timer::Publish(epoch));
         }
         if certified.header.is_closing() {
-            // The next step makes the hand-over.
+            // Trigger another step, which makes the hand-over to the next committee.
             cx.arm(1, Timer::Certify(epoch));
         }
         self.links.push_credits(cx, &certified);

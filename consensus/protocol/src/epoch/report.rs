@@ -1,4 +1,9 @@
-//! Reports: what each replica has applied that is in no cut (protocol.md 4.1).
+//! Reports, in which each replica lists what the next cut should contain: above all, the payments
+//! that it has applied and that are in no cut yet (protocol.md 4.1).
+//!
+//! A report also states whether its signer *suspects* that the log's sequencer has failed. Only a
+//! cut can replace the sequencer, so a suspicion triggers an *early cut*, which does not wait for
+//! the end of the epoch.
 
 use super::execute::PACE_US;
 use super::value::Held;
@@ -19,15 +24,16 @@ use smt_types::message::{Message, NodeId};
 use smt_types::report::{CONTESTED_BYTES, Report};
 use smt_types::{Bounded, Canonical as _, Digest, Signature, SignedPayment};
 
-/// Early cuts that suspicions may bring about in a row: enough to get past several dead sequencers.
+/// The most early cuts in a row. That is enough to skip several dead sequencers.
 const EARLY_CUTS: u64 = 4;
 
-/// Time in which one more early cut becomes possible, microseconds.
+/// The time after which one more early cut is allowed, in microseconds.
 const EARLY_CUT_US: u64 = 2_000_000;
 
 impl EpochState {
-    /// Whether a suspicion may bring the next cut forward now; if so, that is counted. Much is kept
-    /// for a number of epochs, so a suspicion that lasts must not make them pass many times faster.
+    /// Returns whether the rate limit allows an early cut now, and if so counts one. The limit
+    /// exists because much data is retained for a fixed number of epochs. If a lasting suspicion
+    /// made epochs pass many times faster, that data would be deleted too soon.
     fn take_early_cut(&mut self, now: u64) -> bool {
         let paid_at = self.early_cuts_paid_at.max(now).saturating_add(EARLY_CUT_US);
         let is_allowed = paid_at <= now.saturating_add(EARLY_CUTS * EARLY_CUT_US);
@@ -39,18 +45,20 @@ impl EpochState {
 }
 
 impl Parts {
+    /// Handles the start of an epoch by signing our report for the next cut.
     pub(crate) fn on_epoch_timer(&mut self, cx: &mut Cx<'_>) {
         if self.epoch.executing.is_some()
             || (self.epoch.decision.is_some() && self.order.is_running())
         {
-            // The report for the next cut can only follow this one. It must not wait for another
-            // epoch to begin.
+            // The next report has to wait until this cut is executed. Retry shortly, rather than at
+            // the start of the next epoch.
             cx.arm(PACE_US, Timer::Epoch);
             return;
         }
         schedule(cx);
         if self.epoch.reports.contains_key(&cx.me().replica) {
-            // The last cut is late, and what each cut clears away must not wait for it.
+            // We have reported already, so the cut is late. Batches are normally evicted after each
+            // cut. Evict them now, so that a late cut does not stall eviction too.
             cx.arm(0, Timer::Forget);
         } else if self.epoch.may_report(cx) {
             self.sign_report(cx);
@@ -58,8 +66,8 @@ impl Parts {
         self.poll_epoch(cx);
     }
 
-    /// Signs a report for the current epoch and view. One per (epoch, view), synced before it
-    /// leaves.
+    /// Signs, syncs and broadcasts our report for the current epoch and view. If one is stored
+    /// already, it is resent instead, because a replica must never sign two.
     pub(super) fn sign_report(&mut self, cx: &mut Cx<'_>) {
         let Parts { certify, epoch, links, order, .. } = self;
         let (number, view, me) = (epoch.current(), epoch.keeper.view(), cx.me().replica);
@@ -73,12 +81,13 @@ impl Parts {
         }
         let bits = Bounded::new(certify.unjoined_bits())
             .expect("only batches in the window are listed, and it is no larger than a report");
-        // From a suspicion on, this replica signs nothing for the log until the cut has been
-        // executed.
+        // Once it has reported a suspicion, this replica signs nothing for the log until it has
+        // executed the cut.
         let suspects = order.suspects(cx, epoch);
         let LogReport { log, doubt } = order.log.report(suspects);
-        // The value will be stamped above this report. So a lying proposer cannot hold the time
-        // back by more than clocks may differ.
+        // Give the report a recent stamp. The cut's value must be stamped above the report, so a
+        // Byzantine proposer cannot hold the shard's time back by more than the allowed clock
+        // drift.
         let recent = Stamp::at(cx.now.saturating_sub(MAX_DRIFT_US));
         let causes = Held { certify, order }.causes(&bits, log);
         let Stamp { lamport, dense } = causes.join(epoch.stamp()).join(recent);
@@ -103,8 +112,8 @@ impl Parts {
         };
         report.sources =
             Bounded::truncated(links.offer(cx, epoch.header.supply, |_, held| held.last()));
-        // Contested slots may take half of the room that is left. A closing cut decides none of
-        // them.
+        // Contested slots may take half of the report's remaining space. A committee's last cut
+        // decides none of them.
         let room = Report::bytes_max(committee.quorum()).saturating_sub(report.to_bytes().len());
         let slots = if epoch.replaced().is_some() { 0 } else { room / 2 / CONTESTED_BYTES };
         report.contested = Bounded::truncated(certify.contested_slots(cx, slots));
@@ -125,8 +134,8 @@ impl Parts {
         certify.open_epoch = epoch.open_epoch(me);
     }
 
-    /// The first report of an epoch is signed at once after an announcement, and if this replica
-    /// suspects the log's sequencer: the cut may appoint another.
+    /// Signs the first report of an epoch ahead of time in two cases: a reconfiguration has been
+    /// announced, or this replica suspects the sequencer, whom the cut may then replace.
     pub(crate) fn report_early(&mut self, cx: &mut Cx<'_>) {
         let may_report = self.epoch.may_report(cx) && self.epoch.decision.is_none();
         let suspects = |parts: &mut Parts| {
@@ -138,7 +147,7 @@ impl Parts {
         }
     }
 
-    /// A peer's report.
+    /// Handles a report from a peer.
     pub(crate) fn on_report(&mut self, cx: &mut Cx<'_>, from: NodeId, report: Report) {
         let Parts { certify, epoch, .. } = self;
         if report.replica == cx.me().replica {
@@ -158,7 +167,8 @@ impl Parts {
         }
         if report.base != epoch.base {
             cx.ignore(Ignored::OtherBase);
-            // The two headers of the last epoch name who signed both.
+            // The peer builds on another previous cut. Send it our header of that epoch, because
+            // comparing the two headers reveals who signed both.
             if let Some(header) = stored::header(cx.reader, cx.me().shard, epoch.decided) {
                 cx.send(from, Message::Header(Box::new(header)));
             }
@@ -183,9 +193,13 @@ impl Parts {
         } else {
             cx.ignore(Ignored::Known);
         }
-        // The clocks of peers may be a little ahead: report with them rather than make them wait,
-        // but never half an epoch early. If they suspect the sequencer, the cut comes at once. Both
-        // take more peers than may lie.
+        // Peers' reports can make us report before our own timer fires, in two cases:
+        //
+        // - Their clocks are slightly ahead of ours. We then report along with them rather than
+        //   make them wait, unless our last report is less than half an epoch old.
+        // - They suspect the sequencer. We then report at once.
+        //
+        // In both cases, the reports must come from more peers than can be Byzantine.
         let liars = cx.id.committee.liars();
         let is_near = cx.now.saturating_sub(epoch.last_report_at) >= cx.id.params.epoch_us / 2;
         let joins = is_near && epoch.reports.len() > liars;
@@ -199,13 +213,15 @@ impl Parts {
 }
 
 impl Certify {
-    /// A report must contain what its signer has signed as applied with an open epoch up to the
-    /// report's.
+    /// Records evidence if a report omits a payment that it must list. A report must list a payment
+    /// if no cut contains it yet, and the report's signer applied it before reporting. The signer's
+    /// applied record proves this if its `open_epoch` is not later than the report's epoch.
     fn check_omission(&self, cx: &mut Cx<'_>, report: &Report) {
         let omission = self.batches.iter().find_map(|(digest, state)| {
             let applied =
                 state.applied.get(&report.replica).filter(|a| a.open_epoch <= report.epoch)?;
-            // As the evidence is judged: a liar may list a batch twice.
+            // Search all entries, as the verification of evidence does, because a Byzantine replica
+            // may list a batch twice.
             let lists = |batch: &Digest, index| {
                 report.bits.iter().any(|e| e.header == *batch && e.bits.get(index))
             };

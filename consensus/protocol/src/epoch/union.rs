@@ -1,17 +1,18 @@
-//! The union of reports (protocol.md 4.2): of sets of payments, never of counts or sums.
+//! The union of the replicas' reports, which determines the payments of a cut (protocol.md 4.2). It
+//! is always a union of sets of payments, never of counts or sums.
 
 use smt_types::report::{BatchBits, Report};
 use smt_types::{BatchNumber, Bitmap, DenseTime, Digest, Lamport, ReplicaIndex};
 use std::collections::BTreeMap;
 
-/// What q reports together say.
+/// The merged content of a quorum of reports.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Union {
-    /// Per batch the OR of the reported bits, ascending.
+    /// The bitwise OR of the reported payments of each batch, in ascending order of batch.
     pub bits: Vec<BatchBits>,
     /// The largest Lamport value.
     pub lamport: Lamport,
-    /// The largest dense time.
+    /// The largest value of the hybrid logical clock.
     pub dense: DenseTime,
 }
 

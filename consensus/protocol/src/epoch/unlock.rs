@@ -1,4 +1,10 @@
-//! What a cut decides about contested slots (protocol.md 5.2: keep, void, wait).
+//! How a cut decides contested slots, at which a payer has signed two payments with one seq
+//! (protocol.md 5.2).
+//!
+//! If a report contains a payment at the slot, the cut *keeps* that payment. Otherwise, if all
+//! reports list the slot as contested, the cut *voids* it, and the payer's seq moves on without a
+//! payment. Otherwise the slot *waits* for a later cut. Between its report and the cut, a replica
+//! *freezes* the slots that it has listed: it neither votes nor applies there.
 
 use crate::certify::Certify;
 use crate::context::Cx;
@@ -10,7 +16,7 @@ use smt_types::report::{BatchBits, MAX_CONTESTED, Report};
 use smt_types::{Address, Bitmap, CutValue, Digest, PaymentId, Seq, Slot};
 use std::collections::BTreeMap;
 
-/// The slots of the payments that `bits` name. All their batches must be held.
+/// The set of slots that are taken by the payments in `bits`. All their batches must be in memory.
 struct Taken<'a> {
     certify: &'a Certify,
     bits: BTreeMap<&'a Digest, &'a Bitmap>,
@@ -41,7 +47,7 @@ impl<'a> Taken<'a> {
 }
 
 impl Certify {
-    /// Freezes the slots that a report of this replica lists, but for those where the report
+    /// Freezes the slots that our report lists as contested, except those for which it also
     /// contains a payment.
     pub(crate) fn freeze(&mut self, report: &Report) {
         let taken = Taken::new(self, &report.bits);
@@ -50,8 +56,9 @@ impl Certify {
         self.frozen.extend(open);
     }
 
-    /// The slots that a cut voids which is the union `bits` of `reports`, ascending: each is its
-    /// payer's next, and all reports list it.
+    /// Returns the slots that a cut of `reports` voids, in ascending order. `bits` is the union of
+    /// those reports. A slot is voided if all reports list it as contested, and its seq is the
+    /// payer's next seq once the cut's payments are applied.
     pub(super) fn voids(&self, cx: &Cx<'_>, reports: &[Report], bits: &[BatchBits]) -> Vec<Slot> {
         let mut listed: Vec<Slot> =
             reports.iter().flat_map(|report| report.contested.iter().copied()).collect();
@@ -70,7 +77,8 @@ impl Certify {
         listed
     }
 
-    /// The cut of `value` has been executed: contested slots are free again, or void.
+    /// Unfreezes all slots after the cut of `value` has been executed, and marks its void slots.
+    /// `displaced` lists the payments that were applied here and that the cut has undone.
     pub(super) fn unlock(
         &mut self,
         cx: &mut Cx<'_>,
@@ -78,7 +86,7 @@ impl Certify {
         displaced: &[(Slot, PaymentId)],
     ) {
         for slot in std::mem::take(&mut self.frozen) {
-            self.look_at(slot.payer);
+            self.queue_for_apply(slot.payer);
         }
         for (slot, id) in displaced {
             let Certify { slots, batches, .. } = self;
@@ -86,8 +94,9 @@ impl Certify {
                 continue;
             };
             (entry.applied, entry.credited) = (None, false);
-            // What is void is not signed as applied any more. One that fell out otherwise, beyond
-            // the fault bound, stays in reports.
+            // If the cut has voided the slot, leave the payment out of our new applied records. A
+            // cut can undo a payment for another reason only if more replicas are faulty than the
+            // committee tolerates. Such a payment stays in our reports.
             let void = slot.seq < cx.ledger.cut_seq(&slot.payer);
             for (_, digest, index) in
                 entry.positions.iter().filter(|(other, _, _)| void && other == id)
@@ -102,10 +111,11 @@ impl Certify {
         }
     }
 
+    /// Marks a slot as void, and reports that for every payment known at it.
     fn void(&mut self, cx: &mut Cx<'_>, slot: &Slot, value: &CutValue) {
         let next = cx.ledger.account(&slot.payer).unwrap_or_default().next_seq;
         self.give_up(cx, slot, Reject::Void { seq: slot.seq, next });
-        self.look_at(slot.payer);
+        self.queue_for_apply(slot.payer);
         self.locks.note_void(&slot.payer, next);
         let Some(entry) = self.slots.get_mut(slot) else { return };
         entry.void = true;

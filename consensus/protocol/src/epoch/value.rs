@@ -1,5 +1,17 @@
-//! The value of a cut: what reports give, and whether a proposed one is valid (protocol.md 4.2,
-//! 4.3).
+//! Derives the *value* of a cut, its content, from the replicas' reports, and validates proposed
+//! values (protocol.md 4.2, 4.3).
+//!
+//! A value names:
+//!
+//! - the cut's payments and void slots;
+//! - the last log entry that the cut includes;
+//! - the credits to consume from each *source* shard. A source's credits form a hash chain, and the
+//!   value names a *point* of it: a count of credits and the chain's digest there.
+//!
+//! The records that a value depends on, such as batches and log entries, are its *causes*. The
+//! value's stamp must be higher than all of theirs.
+//!
+//! A cut *passes* a slot (payer, seq) when it moves the payer's next seq beyond it.
 
 use super::EpochState;
 use super::execute::Named;
@@ -21,8 +33,9 @@ use smt_types::{Bounded, CutValue, LogHead, LogPoint, ReplicaIndex, Slot, View};
 use std::collections::BTreeMap;
 
 impl Certify {
-    /// A batch is held, under that gateway and number and certified that far, and no cut has passed
-    /// the slots meant.
+    /// Returns whether this replica can confirm one batch entry of a report or value: it has the
+    /// batch under that gateway and number, the listed payments are certified, and no cut has
+    /// passed their slots.
     pub(super) fn holds_entry(&self, entry: &BatchBits) -> bool {
         self.batches.get(&entry.header).is_some_and(|state| {
             let header = &state.batch.header;
@@ -32,8 +45,8 @@ impl Certify {
         })
     }
 
-    /// Whether an entry has payments whose slots are passed. No honest replica reports them, and
-    /// others may have forgotten the batch.
+    /// Returns whether `entry` lists a payment whose slot a cut has passed. No honest replica
+    /// reports such a payment, and peers may have dropped its batch.
     pub(super) fn is_stale(&self, cx: &Cx<'_>, entry: &BatchBits) -> bool {
         if let Some(state) = self.batches.get(&entry.header) {
             return !entry.bits.both(&state.passed).is_empty();
@@ -48,7 +61,7 @@ impl Certify {
     }
 }
 
-/// The records here that reports and values can name.
+/// This replica's batches and log entries, which reports and values refer to.
 #[derive(Clone, Copy)]
 pub(super) struct Held<'a> {
     pub(super) certify: &'a Certify,
@@ -56,8 +69,9 @@ pub(super) struct Held<'a> {
 }
 
 impl Held<'_> {
-    /// Whether a report can join a cut: all its batches and entries are held here, and explains its
-    /// stamp. Every report passes here before it is used, however it came.
+    /// Returns whether a report can be used for a cut: this replica has all its batches and log
+    /// entries, and its stamp is not further ahead than they or the wall clock justify. Every
+    /// report goes through this check before it is used, however it arrived.
     pub(super) fn backs(self, cx: &Cx<'_>, report: &Report) -> bool {
         let is_near = || {
             let limit = Limit::Report(self.causes(&report.bits, report.log));
@@ -68,8 +82,9 @@ impl Held<'_> {
             && (is_near() || planted(Bug::JoinUncheckedStamp))
     }
 
-    /// The highest stamp among certified batches and a fixed entry. Quorums have accepted all of
-    /// them.
+    /// Returns the highest stamp among the batches in `bits` and the log entry at `log`. A quorum
+    /// has accepted each of these stamps: the batches are certified, and the entry is known to be
+    /// the only one that can become final at its position.
     pub(super) fn causes(self, bits: &[BatchBits], log: LogPoint) -> Stamp {
         let batches = bits.iter().filter_map(|entry| self.certify.batches.get(&entry.header));
         let batches =
@@ -78,7 +93,7 @@ impl Held<'_> {
     }
 }
 
-/// Whether the ledger can execute a value.
+/// Checks that the ledger can execute a value.
 pub(super) fn check(
     cx: &Cx<'_>,
     certify: &Certify,
@@ -90,8 +105,12 @@ pub(super) fn check(
     cx.ledger.check_cut(value, &payments, &credits)
 }
 
-/// Whether so many reports name a point of a source's chain that an honest replica which stays up
-/// has verified and stored those credits.
+/// Returns whether a point of a source's chain of credits is *attested*, which means that more than
+/// n − q reports name it.
+///
+/// At most n − q replicas may be faulty or down. So at least one of these reports is from an honest
+/// replica that stays up. That replica has verified and stored the credits, and others can fetch
+/// them from it.
 fn is_attested(id: &Identity, reports: &[Report], point: &SourceCount) -> bool {
     let agrees = |report: &&Report| {
         report
@@ -103,8 +122,13 @@ fn is_attested(id: &Identity, reports: &[Report], point: &SourceCount) -> bool {
 }
 
 impl EpochState {
-    /// Whether a proposal vouches for credits that it names, so that a replica may take them
-    /// without a header. Only a valid proposal does.
+    /// Returns whether a proposal vouches for the credits up to `point`. A replica normally accepts
+    /// credits only if a certified header of their source shard proves them, but vouched credits
+    /// need no header.
+    ///
+    /// A proposal vouches for them if its reports attest the point, or if it repeats a value that
+    /// got a quorum of prepare votes in an earlier view. The result means nothing for an invalid
+    /// proposal.
     pub(super) fn vouches(&self, id: &Identity, proposal: &Proposal, point: &SourceCount) -> bool {
         let is_repeated = matches!(
             self.keeper.opening(proposal.view, &proposal.view_changes),
@@ -113,11 +137,15 @@ impl EpochState {
         is_repeated || is_attested(id, &proposal.reports, point)
     }
 
-    /// The credits that this replica proposes together with `reports`.
+    /// Returns the credits that this replica proposes to consume in a cut of `reports`.
     ///
-    /// A source may have given each replica another chain, so that only what reports attest is
-    /// certain to be prepared. But replicas often hold different lengths of the one chain of an
-    /// honest source. So the first view names all that is held here, unless the reports dispute it.
+    /// In the first view, it proposes all credits that it has. If the source is honest, replicas
+    /// differ only in how much of the same chain they hold, so the others can fetch the rest.
+    ///
+    /// But a faulty source may have given each replica a different chain, and such a proposal might
+    /// then get no quorum. So in later views, or if too many reports name points that this replica
+    /// does not hold, it proposes only the highest attested point that it holds. Every replica
+    /// accepts an attested point.
     fn credits_to_consume(
         &self,
         cx: &Cx<'_>,
@@ -138,8 +166,8 @@ impl EpochState {
         links.offer(cx, self.header.supply, choose)
     }
 
-    /// The value that is the union of `reports`, without credits, and with the largest clocks among
-    /// them instead of its own stamps.
+    /// Returns the value that is the union of `reports`. It has no credits yet, and carries the
+    /// reports' highest stamps instead of its own.
     pub(super) fn value_of(
         &self,
         cx: &Cx<'_>,
@@ -164,7 +192,7 @@ impl EpochState {
         })
     }
 
-    /// The slots that a cut voids. A closing cut voids none.
+    /// Returns the slots that a cut voids. A committee's last cut voids none.
     fn voids(
         &self,
         cx: &Cx<'_>,
@@ -175,8 +203,8 @@ impl EpochState {
         if self.replaced().is_some() { Vec::new() } else { certify.voids(cx, reports, bits) }
     }
 
-    /// What the cut that joins `reports` says of the log. `None` while their entries are not held
-    /// here, and if the log has forked.
+    /// Returns the log's end and sequencer after a cut of `reports`. Returns `None` if this replica
+    /// lacks entries that the reports name, or if the log has forked.
     fn log_of(&self, log: &Log, reports: &[Report]) -> Option<LogHead> {
         let log_report =
             |report: &Report| (report.replica, LogReport { log: report.log, doubt: report.doubt });
@@ -187,8 +215,8 @@ impl EpochState {
         }
     }
 
-    /// The value to propose and the reports it is the union of. `reports`: all that can be used,
-    /// our own first.
+    /// Returns the value to propose, and the reports that it merges. `reports` are all usable
+    /// reports, with our own first.
     pub(super) fn best_value(
         &self,
         cx: &Cx<'_>,
@@ -197,15 +225,16 @@ impl EpochState {
         log: &Log,
         reports: &[Report],
     ) -> Option<(CutValue, Vec<Report>)> {
-        // Those that free a slot come first. If one of them is false, too few of them may be left.
+        // First try a subset of the reports that voids more slots. That subset may contain a false
+        // report, and without it may no longer be a quorum. In that case, fall back to all reports.
         let listing = self.prefer_listing(cx, certify, log, reports);
         listing
             .and_then(|listing| self.largest_union(cx, certify, links, log, &listing))
             .or_else(|| self.largest_union(cx, certify, links, log, reports))
     }
 
-    /// The union of all `reports` if it fits a message and can be executed. Otherwise that of as
-    /// many as possible, the first ones first.
+    /// Returns the union of all `reports` if it fits into a message and can be executed. Otherwise
+    /// it picks reports greedily, in the given order, and returns their union if they are a quorum.
     fn largest_union(
         &self,
         cx: &Cx<'_>,
@@ -220,8 +249,8 @@ impl EpochState {
             borsh::object_length(&(&value, reports))
                 .ok()
                 .filter(|bytes| *bytes <= MAX_PROPOSED_BYTES)?;
-            // No payment depends on the credits of its own cut, so a cut can always do without
-            // them.
+            // No payment depends on the credits of its own cut, so if the value cannot be executed,
+            // try it without them.
             let is_possible = |value: &CutValue| check(cx, certify, links, value).is_ok();
             (is_possible(&value)
                 || (!std::mem::take(&mut value.consumed).is_empty() && is_possible(&value)))
@@ -247,8 +276,9 @@ impl EpochState {
         (fitting.len() >= cx.id.committee.quorum()).then_some((value, fitting))
     }
 
-    /// Of more reports than a quorum those that list contested slots, if a slot is freed by leaving
-    /// the others out.
+    /// Looks for a subset of `reports` that voids more slots than all of them do. A slot is voided
+    /// only if every report in the cut lists it, so it can help to leave out the reports that do
+    /// not. Returns `None` if the remaining reports are not a quorum, or void no more slots.
     fn prefer_listing(
         &self,
         cx: &Cx<'_>,
@@ -277,46 +307,49 @@ impl EpochState {
         (fewer.len() >= quorum && freed(&fewer) > freed(reports)).then_some(fewer)
     }
 
-    /// What a value has to be stamped above, apart from the headers over its credits.
+    /// Returns the stamp that a value must exceed, not counting the headers that prove its credits.
     pub(super) fn causes(&self, cx: &Cx<'_>, held: Held<'_>, value: &CutValue) -> Stamp {
         let round = Stamp::at(self.closing_round_end(cx.id).map_or(0, |end| end.saturating_add(1)));
         held.causes(&value.bits, value.log.end).join(self.stamp()).join(round)
     }
 
-    /// Whether a proposal follows from what it carries. The gate has checked its signatures.
+    /// Returns whether a proposal's value follows from the reports or view changes that it carries.
+    /// All signatures have been verified before.
     pub(super) fn is_valid(&self, cx: &Cx<'_>, held: Held<'_>, proposal: &Proposal) -> bool {
         let (value, certify, log) = (&proposal.value, held.certify, &held.order.log);
-        if !value.consumed.iter().all(|source| is_source(cx, source))
-            || value.base != self.base
-            || !proposal.view_changes.iter().all(|change| change.epoch == proposal.epoch)
-        {
+        let has_valid_sources = value.consumed.iter().all(|source| is_source(cx, source));
+        let extends_our_cut = value.base == self.base;
+        let are_changes_current =
+            proposal.view_changes.iter().all(|change| change.epoch == proposal.epoch);
+        if !has_valid_sources || !extends_our_cut || !are_changes_current {
             return false;
         }
         match self.keeper.opening(proposal.view, &proposal.view_changes) {
             None => return false,
-            // A quorum has checked it, stamp included.
+            // A value got a quorum of prepare votes in an earlier view, so the proposer must repeat
+            // it. That quorum has already validated the value, including its stamp.
             Some(Opening::Bound(prepared)) => return value.digest() == prepared,
             Some(Opening::Free) => {}
         }
         let distinct: BTreeMap<ReplicaIndex, &Report> =
             proposal.reports.iter().map(|r| (r.replica, r)).collect();
-        let right = distinct
+        let are_reports_usable = distinct
             .values()
             .all(|r| r.epoch == proposal.epoch && r.base == self.base && self.admits(cx.id, r));
-        if distinct.len() < cx.id.committee.quorum()
-            || distinct.len() != proposal.reports.len()
-            || !right
-        {
+        let is_quorum = distinct.len() >= cx.id.committee.quorum();
+        let repeats_a_signer = distinct.len() != proposal.reports.len();
+        if !is_quorum || repeats_a_signer || !are_reports_usable {
             return false;
         }
         let Some(union) = union(proposal.reports.iter()) else { return false };
         let stamp = Stamp::new(value.lamport, value.dense);
         let causes = self.causes(cx, held, value);
-        *value.bits == *union.bits
+        let follows_from_reports = *value.bits == *union.bits
             && *value.voids == *self.voids(cx, certify, &proposal.reports, &union.bits)
             && self.log_of(log, &proposal.reports) == Some(value.log)
-            && stamp.is_above(causes.join(Stamp::new(union.lamport, union.dense)))
-            && cx.clocks.check(cx.now, Limit::Value(causes), stamp).is_some()
-            && value.announced == self.announcement(cx, proposal.reports.iter())
+            && value.announced == self.announcement(cx, proposal.reports.iter());
+        let is_above_causes = stamp.is_above(causes.join(Stamp::new(union.lamport, union.dense)));
+        let is_too_far_ahead = cx.clocks.check(cx.now, Limit::Value(causes), stamp).is_none();
+        follows_from_reports && is_above_causes && !is_too_far_ahead
     }
 }

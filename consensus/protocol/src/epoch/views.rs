@@ -1,8 +1,12 @@
-//! When a view has taken too long, and the change to the next one (protocol.md 4.4).
+//! View timeouts and view changes, which replace a proposer that fails to get the cut decided
+//! (protocol.md 4.4).
 //!
-//! Later views get more time, because the network may be slow. But that back-off must not outlast a
-//! fault. So it has a limit, a replica repeats its messages at a steady pace within a view, and
-//! does not wait long for a proposer that is absent.
+//! Later views get more time, because the network may be slow. But that backoff must not delay
+//! recovery once a fault has ended. So it is capped, a replica retransmits its messages at a steady
+//! pace within a view, and it does not wait long for a proposer that is absent.
+//!
+//! A replica does not advance through views without a quorum, so replicas that come back after an
+//! outage meet in the same view.
 
 use super::{EpochState, ViewTimer};
 use crate::context::{Cx, Timer};
@@ -16,19 +20,20 @@ use smt_types::cut::ViewChange;
 use smt_types::message::{Message, NodeId};
 use smt_types::{Canonical as _, CutValue, Epoch, Signature, View};
 
-/// Each view gets twice the time of the one before, up to so many times that of the first among
-/// near replicas. A lying proposer can waste all of it.
+/// The cap on a view's timeout, as a multiple of `view_timeout_us`. Up to this cap, each view gets
+/// twice the time of the one before. A Byzantine proposer can waste a view's whole timeout.
 const TIMES_MAX: u64 = 16;
 
-/// The longest view is at least this long, in microseconds: short epochs do not make links faster.
+/// The cap on a view's timeout is never lower than this, in microseconds. This matters with short
+/// epochs, which have short timeouts although the network is no faster.
 const LONGEST_US_MIN: u64 = 8_000_000;
 
-/// Microseconds between two repetitions for each byte of them: they take at most a megabit a second
-/// of each link.
+/// The pause between two retransmissions, in microseconds per byte. It limits them to one megabit
+/// per second on each link.
 const REPEAT_US_PER_BYTE: u64 = 8;
 
 impl EpochState {
-    /// This replica has entered a view, or has started in it.
+    /// Resets the view timer, after this replica has entered a view or restarted in one.
     pub(super) fn begin_view(&mut self, cx: &mut Cx<'_>) {
         self.view_timer = ViewTimer { sent_at: cx.now, ..ViewTimer::default() };
         self.arm_view_timer(cx);
@@ -40,7 +45,7 @@ impl EpochState {
         cx.arm(wait, Timer::View(self.current(), self.keeper.view()));
     }
 
-    /// Starts the view's time once a quorum is in it.
+    /// Starts the view's timeout once a quorum has reached the view.
     pub(super) fn time_view(&mut self, cx: &mut Cx<'_>) {
         if self.view_timer.quorum_at.is_none()
             && self.reports.contains_key(&cx.me().replica)
@@ -65,7 +70,8 @@ impl EpochState {
         }
     }
 
-    /// What this replica has signed for the open epoch and its newest view.
+    /// Returns the messages that this replica has signed for the current view of the cut in
+    /// progress.
     fn own_messages(&self, cx: &Cx<'_>) -> Vec<Message> {
         let (epoch, view, me) = (self.current(), self.keeper.view(), cx.me().replica);
         let change =
@@ -79,13 +85,14 @@ impl EpochState {
         [change, report, proposal].into_iter().flatten().chain(votes).collect()
     }
 
-    /// Sends all that again: it may never have left.
+    /// Retransmits this replica's messages for the current view, because they may have been lost or
+    /// never sent.
     pub(crate) fn repeat(&mut self, cx: &mut Cx<'_>) {
         self.view_timer.sent_at = cx.now;
         self.own_messages(cx).into_iter().for_each(|message| cx.broadcast(message));
     }
 
-    /// Whether a slow link has had the time to carry this replica's messages.
+    /// Returns whether even a slow link has had time to deliver this replica's last transmission.
     fn is_repeat_due(&self, cx: &Cx<'_>) -> bool {
         let bytes: usize =
             self.own_messages(cx).iter().map(|message| message.to_bytes().len()).sum();
@@ -93,7 +100,7 @@ impl EpochState {
             >= (bytes as u64).saturating_mul(REPEAT_US_PER_BYTE)
     }
 
-    /// A view change with the value that it names, if that is known.
+    /// Wraps a view change in a message, together with its prepared value if this replica has that.
     fn view_change_message(&self, change: ViewChange) -> Message {
         let value = change.prepared.as_ref().and_then(|prepared| self.values.get(&prepared.value));
         let value = value.cloned().map(Box::new);
@@ -107,7 +114,8 @@ fn first_view_us(cx: &Cx<'_>) -> u64 {
 }
 
 impl Parts {
-    /// Leaves the view if it has taken too long, and otherwise repeats this replica's messages.
+    /// Moves to a higher view if the current one has timed out, and otherwise retransmits this
+    /// replica's messages.
     pub(crate) fn on_view_timer(&mut self, cx: &mut Cx<'_>, number: Epoch, view: View) {
         let epoch = &mut self.epoch;
         let is_stale = (number, view) != (epoch.current(), epoch.keeper.view())
@@ -134,7 +142,9 @@ impl Parts {
         epoch.time_view(cx);
     }
 
-    /// Leaves all lower views: a durable promise that carries the highest prepared value known.
+    /// Enters `view`, and broadcasts a view change and a new report. The view change is a durable
+    /// promise not to vote in lower views, and carries the highest prepared value that this replica
+    /// knows.
     fn enter_view(&mut self, cx: &mut Cx<'_>, view: View) {
         let epoch = self.epoch.current();
         let mut change = ViewChange {
@@ -155,7 +165,7 @@ impl Parts {
         self.poll_epoch(cx);
     }
 
-    /// A peer has left lower views.
+    /// Handles a peer's view change. `value` is the prepared value that it names, if any.
     pub(crate) fn on_view_change(
         &mut self,
         cx: &mut Cx<'_>,
@@ -190,7 +200,8 @@ impl Parts {
         }
     }
 
-    /// Enough replicas are in higher views: follow, so that views meet again.
+    /// Enters a higher view if so many replicas are there that one of them is honest. This brings
+    /// the replicas back into the same view.
     pub(super) fn follow_views(&mut self, cx: &mut Cx<'_>) {
         if let Some(view) = self.epoch.keeper.ahead().filter(|_| cx.is_voting()) {
             self.enter_view(cx, view);

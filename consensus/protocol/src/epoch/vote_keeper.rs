@@ -1,17 +1,18 @@
-//! The votes for the cut of one epoch, as one replica knows them: two phases, views, and what it
-//! may sign next (protocol.md 4.3, 4.4).
+//! One replica's tally of the votes and view changes for one cut, which determines what it may sign
+//! next (protocol.md 4.3, 4.4).
 //!
-//! It knows digests, voters and views, but no values, disks or keys. Whoever drives it has checked
-//! what comes in, and signs, stores and sends what goes out. A replica is one driver; the search
-//! for forks in the simulator is the other.
+//! A quorum (q) of prepare votes makes a value *prepared*, and q commit votes decide it. This
+//! module sees only digests, voters and views, but no values, disks or keys. Its caller verifies
+//! the inputs, and signs, stores and sends the outputs. There are two callers: the replica, and the
+//! simulator's search for forks.
 
 use crate::planted::{Bug, planted};
 use smt_types::cut::{CutVote, Phase, PhaseCertificate, ViewChange};
 use smt_types::{Bounded, Committee, Digest, Epoch, ReplicaIndex, Signature, View};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Views a replica remembers messages for beyond its own. Of view changes further ahead it
-/// remembers the newest of each replica.
+/// How many views beyond its own a replica keeps messages for. Further ahead, it keeps only each
+/// replica's newest view change.
 const VIEWS_AHEAD: u32 = 16;
 
 /// What one replica knows of an epoch's votes.
@@ -26,40 +27,44 @@ pub struct VoteKeeper {
     prepared: Option<PhaseCertificate>,
 }
 
-/// What a vote leads to.
+/// The result of counting a vote.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Counted {
-    /// No quorum yet.
+    /// The value has no quorum yet.
     Open,
-    /// Its voter has voted for another value in the same phase of the same view. This vote is not
-    /// counted.
+    /// The voter has already voted for another value in the same phase of the same view. The new
+    /// vote is not counted.
     Twice(Box<[CutVote; 2]>),
-    /// q votes, or more: a commit quorum decides, a prepare quorum goes to [`VoteKeeper::prepare`].
+    /// The value has at least q votes. A commit quorum decides the cut, and a prepare quorum must
+    /// be passed to [`VoteKeeper::prepare`].
     Quorum(PhaseCertificate),
 }
 
-/// What q prepares mean for this replica.
+/// The consequences of a prepare quorum for this replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Prepared {
-    /// The highest known: must be durable before anything else is signed.
+    /// Whether the quorum is of a higher view than any known before. If so, it must be stored
+    /// durably before anything else is signed.
     pub is_highest: bool,
-    /// This replica has moved up to their view.
+    /// Whether this replica has moved up to the quorum's view.
     pub has_moved: bool,
-    /// This replica may sign its commit.
+    /// Whether this replica may sign a commit vote for the value.
     pub may_commit: bool,
 }
 
 /// What may be proposed in a view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Opening {
-    /// Any valid value.
+    /// The proposer may choose any valid value.
     Free,
-    /// A value that may have been decided in a lower view.
+    /// The proposer must repeat the value with this digest, because it may have been decided in a
+    /// lower view.
     Bound(Digest),
 }
 
 impl VoteKeeper {
-    /// Nothing voted yet. `me` need not be a member of `committee`: followers count too.
+    /// Creates an empty tally. `me` need not be a member of `committee`, because followers count
+    /// votes too.
     #[must_use]
     pub fn new(committee: &Committee, me: ReplicaIndex) -> VoteKeeper {
         VoteKeeper {
@@ -73,7 +78,7 @@ impl VoteKeeper {
         }
     }
 
-    /// The next epoch begins.
+    /// Resets the tally for the next epoch.
     pub fn clear(&mut self) {
         self.view = View(0);
         self.votes.clear();
@@ -87,13 +92,13 @@ impl VoteKeeper {
         self.view
     }
 
-    /// The highest quorum of prepares known.
+    /// Returns the prepare quorum of the highest view that this replica knows one for.
     #[must_use]
     pub fn prepared(&self) -> Option<&PhaseCertificate> {
         self.prepared.as_ref()
     }
 
-    /// Whether messages of a view are remembered.
+    /// Returns whether `view` is near enough to ours for its messages to be kept.
     #[must_use]
     pub fn is_near(&self, view: View) -> bool {
         view.0 <= self.view.0.saturating_add(VIEWS_AHEAD)
@@ -105,7 +110,7 @@ impl VoteKeeper {
         self.votes.keys().any(|(_, _, voted)| voted == value)
     }
 
-    /// Whether this replica has voted in a phase of a view: one vote each, ever.
+    /// Returns whether this replica has voted in a phase of a view. It must never vote there twice.
     #[must_use]
     pub fn has_cast(&self, view: View, phase: Phase) -> bool {
         self.votes
@@ -113,7 +118,7 @@ impl VoteKeeper {
             .any(|((v, p, _), votes)| *v == view && *p == phase && votes.contains_key(&self.me))
     }
 
-    /// All votes counted, as the committee with this digest has signed them in this epoch.
+    /// Returns all counted votes as complete records of `committee` and `epoch`.
     pub fn votes(&self, committee: Digest, epoch: Epoch) -> impl Iterator<Item = CutVote> + '_ {
         self.votes.iter().flat_map(move |((view, phase, value), votes)| {
             votes.iter().map(move |(replica, signature)| CutVote {
@@ -157,20 +162,22 @@ impl VoteKeeper {
         })
     }
 
-    /// Takes in q prepares.
+    /// Records a prepare quorum, and returns what this replica has to do next.
     pub fn prepare(&mut self, certificate: PhaseCertificate) -> Prepared {
         let view = certificate.view;
         let is_highest = self.prepared.as_ref().is_none_or(|known| known.view < view);
         if is_highest {
             self.prepared = Some(certificate);
         }
-        // q replicas are in that view, so follow them: a view change to anything lower could not
-        // carry this certificate. Nothing is promised by entering without a view change; safety
-        // rests on those who sent one.
+        // If the quorum is of a higher view than ours, move up to that view. Otherwise our next
+        // view change might be for a lower view, and could not carry this certificate.
+        //
+        // We enter the view without sending a view change, and so promise nothing. That is safe,
+        // because the view's proposal relies only on the replicas that did send one.
         let has_moved = view > self.view;
         self.view = self.view.max(view);
-        // A replica that has left the view has promised to carry what it knew then; it must not
-        // commit there any more.
+        // A replica must not commit in a view that it has left, because its view change has already
+        // told the others which prepared value it knew.
         Prepared {
             is_highest,
             has_moved,
@@ -178,11 +185,12 @@ impl VoteKeeper {
         }
     }
 
-    /// The view to enter when this one has taken too long. `None` while too few others are in this
-    /// view: nobody goes on alone, so that replicas that come back can follow.
+    /// Returns the view to enter when the current one times out, or `None` while fewer than q
+    /// replicas have reached the current one. No replica moves on alone, so that those which come
+    /// back can catch up.
     #[must_use]
     pub fn next_view(&self) -> Option<View> {
-        // Of three, the one that is ahead may be the only one left to make a quorum with, so go to
+        // In a triad, a peer that is ahead may be the only one left to form a quorum with, so join
         // its view.
         self.has_quorum().then(|| self.view.next().max(self.peer_ahead())).flatten()
     }
@@ -193,9 +201,9 @@ impl VoteKeeper {
         self.view == View(0) || self.seen(self.view).len().saturating_add(1) >= self.quorum
     }
 
-    /// In a committee of three: a higher view that a peer is in. Larger committees may have
-    /// Byzantine members, so there only enough replicas together are followed
-    /// ([`VoteKeeper::ahead`]).
+    /// Returns the highest view above ours that a peer is in, but only in a triad. Larger
+    /// committees may have Byzantine members, so there a replica follows only several peers
+    /// together ([`VoteKeeper::ahead`]).
     pub(crate) fn peer_ahead(&self) -> Option<View> {
         self.seen(self.view).into_values().max().filter(|view| self.size == 3 && *view > self.view)
     }
@@ -221,14 +229,15 @@ impl VoteKeeper {
         seen
     }
 
-    /// Leaves all lower views. Returns what the view change must carry.
+    /// Enters `view` and so leaves all lower ones. Returns the prepare quorum that the view change
+    /// must carry.
     pub fn enter(&mut self, view: View) -> Option<PhaseCertificate> {
         self.view = view;
         self.prepared.clone()
     }
 
-    /// Remembers a view change, this replica's own included; for each view the first of each
-    /// replica counts.
+    /// Records a view change, which may be this replica's own. Only a replica's first one for each
+    /// view counts.
     pub fn take(&mut self, change: ViewChange) {
         if !self.is_near(change.view) {
             if self.newest_change(change.replica).is_some_and(|newest| newest.view >= change.view) {
@@ -242,7 +251,8 @@ impl VoteKeeper {
         self.view_changes.entry(change.view).or_default().entry(change.replica).or_insert(change);
     }
 
-    /// A higher view with so many replicas that an honest one is among them: to be followed.
+    /// Returns a higher view that so many peers have reached that one of them is honest. This
+    /// replica should follow them.
     #[must_use]
     pub fn ahead(&self) -> Option<View> {
         let mut views: Vec<View> = self.seen(self.view).into_values().collect();
@@ -250,9 +260,11 @@ impl VoteKeeper {
         views.get(self.size.saturating_sub(self.quorum)).copied().filter(|view| *view > self.view)
     }
 
-    /// q view changes that open a view to its proposer; none are needed in view 0. Those are left
-    /// out that name a prepared value which `is_known` denies: an honest replica sends the value
-    /// along, and a liar must not bind the proposer to one that nobody has.
+    /// Returns up to q view changes with which the proposer can justify `view`. View 0 needs none.
+    ///
+    /// A view change is skipped if it names a prepared value for which `is_known` is false. Honest
+    /// replicas send the value along with the view change. A Byzantine replica could withhold it,
+    /// and so oblige the proposer to repeat a value that nobody has.
     #[must_use]
     pub fn changes(&self, view: View, is_known: impl Fn(&Digest) -> bool) -> Vec<ViewChange> {
         let all = self
@@ -267,7 +279,8 @@ impl VoteKeeper {
         usable.take(self.quorum).cloned().collect()
     }
 
-    /// What may be proposed in `view` by these view changes; `None` if they do not open it.
+    /// Returns what `changes` allow the proposer of `view` to propose, or `None` if they are not a
+    /// quorum for that view.
     #[must_use]
     pub fn opening(&self, view: View, changes: &[ViewChange]) -> Option<Opening> {
         if view == View(0) {
@@ -308,8 +321,8 @@ impl VoteKeeper {
         self.view_changes.get(&self.view).and_then(|changes| changes.get(&self.me))
     }
 
-    /// After a start: what this replica has signed in this epoch, and the highest quorum of
-    /// prepares it has stored.
+    /// Restores, after a start, the view changes and votes that this replica has signed in this
+    /// epoch, and its highest stored prepare quorum.
     pub(crate) fn restore(
         &mut self,
         changes: Vec<ViewChange>,

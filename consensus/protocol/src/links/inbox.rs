@@ -1,14 +1,24 @@
-//! The credits that have come from one source and are not consumed yet.
+//! The credits that have arrived from one source shard and that no cut has consumed yet.
 //!
-//! All of them are in the store, however many they are. Memory holds only those that the next cut
-//! can consume.
+//! Credits come in parcels that form a hash chain. A position in the chain is a *count*, the number
+//! of credits before it. A *point* is a count together with the chain's digest there. The *cursor*
+//! is the point up to which our cuts have consumed the chain.
 //!
-//! | credits | where | how they get there |
-//! | --- | --- | --- |
-//! | from the cursor up to a cut's share | `held`, and the store | read forwards from the store, checking that each parcel continues the last |
-//! | from there up to the last entry of `headers` | the store | a walk has ended |
-//! | from the point of `walk` up to its header | the store | verified backwards from that header |
-//! | up to a point that a cut names and that is not held | `fetched` | verified backwards from that point |
+//! A certified header of the source proves only the end of the chain. So the chain is fetched and
+//! verified backwards from that end, which is called a *walk*. Each answer to a request brings a
+//! *stretch*, a run of consecutive parcels.
+//!
+//! From oldest to newest, the unconsumed credits fall into three groups. All three are in the
+//! store, however many credits there are.
+//!
+//! 1. The credits that the next cut can consume. These are also *held* in memory. They are read
+//!    forwards from the store, checking that each parcel continues the previous one.
+//! 2. Further credits that a finished walk has verified.
+//! 3. The credits that the current walk has verified so far. They follow after a gap, which the
+//!    walk is closing.
+//!
+//! A cut may also name a point that is not held. The credits up to that point are then verified
+//! backwards from it, and are kept separately in memory (`Fetched`).
 
 use crate::clocks::Stamp;
 use crate::context::Cx;
@@ -23,15 +33,15 @@ use smt_types::report::SourceCount;
 use smt_types::{Canonical, Epoch, ShardAddress};
 use std::collections::{BTreeMap, VecDeque};
 
-/// Most headers of a source whose stamps are remembered. Beyond that, the newest one replaces the
-/// one before, whose credits it proves too.
+/// The most headers of a source whose stamps are kept. Beyond that, a new header replaces the
+/// previous one, whose credits it proves too.
 const HEADERS_MAX: usize = 1024;
 
-/// How long the peer that has sent one stretch has for the next before others are asked, in
+/// How long a peer that has sent one stretch gets to send the next before other peers are asked, in
 /// microseconds.
 const NEXT_STRETCH_US: u64 = 1_000_000;
 
-/// What matters here of a header of the source.
+/// The epoch and stamp of a header of the source.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Proof {
     pub(super) epoch: Epoch,
@@ -44,13 +54,13 @@ impl Proof {
     }
 }
 
-/// The fetching of a chain from its end backwards.
+/// The progress of fetching and verifying a chain from its end backwards.
 #[derive(Clone, Debug)]
 struct Walk {
     /// The count at the end of the chain.
     end: u64,
     descent: Descent,
-    /// Until this time, a peer is expected to send the next stretch.
+    /// The time until which we wait for the peer that was last asked for the next stretch.
     awaited_until: u64,
 }
 
@@ -77,7 +87,7 @@ impl Walk {
     }
 }
 
-/// The credits up to a point that the cut under way names, as far as they have been fetched.
+/// The credits up to a point that the cut in progress names, as far as they have been fetched.
 #[derive(Clone, Debug)]
 struct Fetched {
     point: SourceCount,
@@ -89,21 +99,23 @@ struct Fetched {
 #[derive(Clone, Debug)]
 pub(super) struct Inbox {
     source: ShardAddress,
-    /// The channel at the newest cut.
+    /// The state of the channel as far as the newest cut has consumed it.
     cursor: Channel,
     held: VecDeque<Parcel>,
-    /// The headers whose credits are all stored, by the count of their outboxes.
+    /// The headers whose credits are all stored, by the number of credits that each proves.
     headers: BTreeMap<u64, Proof>,
     walk: Option<(Walk, Proof)>,
-    /// The outbox of the newest header that still waits for its walk.
+    /// Where the next walk will start: the end of the chain according to the newest header that has
+    /// not been walked yet.
     next: Option<(Channel, Proof)>,
     fetched: Option<Fetched>,
-    /// When the walk has last stored parcels.
+    /// When the walk last stored parcels.
     stored_at: u64,
 }
 
 impl Inbox {
-    /// Reads the inbox of an adjacent shard from the store. A walk that was under way begins again.
+    /// Reads the inbox of an adjacent shard from the store. A walk that was in progress starts
+    /// over.
     pub(super) fn restore(cx: &mut Cx<'_>, source: ShardAddress) -> Inbox {
         let (cursor, held, mut headers) =
             (cx.ledger.cursor(source), VecDeque::new(), BTreeMap::new());
@@ -139,17 +151,18 @@ impl Inbox {
         self.held.iter()
     }
 
-    /// The count up to which all credits are consumed or stored.
+    /// Returns the position in the chain up to which every credit is either consumed or stored, as
+    /// a number of credits.
     pub(super) fn stored(&self) -> u64 {
         self.headers.last_key_value().map_or(0, |(count, _)| *count).max(self.tip().count)
     }
 
-    /// The channel after the last parcel that is held.
+    /// Returns the state of the channel after the last parcel in memory.
     fn tip(&self) -> Channel {
         self.held.back().map_or(self.cursor, Parcel::after)
     }
 
-    /// The first header here that proves all credits up to `count`.
+    /// Returns the earliest known header that proves all credits up to `count`.
     pub(super) fn header_over(&self, count: u64) -> Option<Proof> {
         self.headers.range(count..).next().map(|(_, proof)| *proof)
     }
@@ -159,7 +172,8 @@ impl Inbox {
         self.headers.iter().rfind(|(_, proof)| is_acceptable(proof.stamp)).map(|(count, _)| *count)
     }
 
-    /// Whether the credits up to a named point are held.
+    /// Returns whether the credits up to `point` are in memory, on the chain that the source's
+    /// headers prove.
     pub(super) fn holds(&self, point: &SourceCount) -> bool {
         let found =
             self.held.binary_search_by_key(&point.count, |parcel| parcel.after().count).ok();
@@ -167,8 +181,8 @@ impl Inbox {
         last.is_some_and(|last| last.after().chain == point.chain || planted(Bug::CountCreditsOnly))
     }
 
-    /// The parcels from the cursor up to a named point, whether they are held or were fetched for
-    /// it.
+    /// Returns the parcels from the cursor up to `point`, whether they are held or were fetched for
+    /// that point. Returns `None` if some are missing.
     pub(super) fn up_to(&self, point: &SourceCount) -> Option<impl Iterator<Item = &Parcel>> {
         let is_complete = |fetched: &&Fetched| {
             fetched.point == *point && fetched.walk.descent == self.cursor.into()
@@ -198,7 +212,7 @@ impl Inbox {
     /// Stores the parcels of a stretch that continue the walk. Returns whether there were any.
     pub(super) fn take(&mut self, cx: &mut Cx<'_>, from: NodeId, stretch: &Stretch) -> bool {
         let mut has_taken = false;
-        // One stretch may hold the credits of several headers.
+        // Loop, because one stretch may contain the credits of several headers.
         loop {
             let stored = self.stored();
             let Some(parcels) =
@@ -209,8 +223,8 @@ impl Inbox {
             if parcels.first().is_some_and(|parcel| parcel.before().count < stored)
                 || !self.are_fit(cx, parcels)
             {
-                // The source is beyond its fault bound. Its credits stop here, before any cut of
-                // ours could name them.
+                // The source has more faulty replicas than it tolerates. Abandon these credits
+                // before any cut of ours can name them.
                 self.walk = None;
                 self.advance(cx, &[]);
             } else {
@@ -226,7 +240,7 @@ impl Inbox {
         has_taken
     }
 
-    /// Keeps the parcels of a stretch that lead to a point which an honest replica has verified.
+    /// Keeps the parcels of a stretch that lead to `point`, which an honest replica has verified.
     /// Returns whether there were any.
     pub(super) fn take_vouched(
         &mut self,
@@ -246,20 +260,23 @@ impl Inbox {
         true
     }
 
-    /// The request that continues the walk, unless there is none or a peer is about to answer.
+    /// Returns the request that continues the walk, unless there is no walk or a peer is expected
+    /// to answer soon.
     pub(super) fn missing(&self, now: u64) -> Option<Ask> {
         let (walk, _) = self.walk.as_ref().filter(|(walk, _)| now >= walk.awaited_until)?;
         walk.ask(self.source, self.stored())
     }
 
-    /// The same for the credits up to a point that is vouched for.
+    /// Returns the next request for the credits up to `point`, which an honest replica has
+    /// verified, unless they are complete or a peer is expected to answer soon.
     pub(super) fn missing_vouched(&self, now: u64, point: SourceCount) -> Option<Ask> {
         let fetched = self.fetched.as_ref().filter(|fetched| fetched.point == point);
         let walk = fetched.map_or_else(|| Walk::new(point.into()), |fetched| fetched.walk.clone());
         walk.ask(self.source, self.cursor.count).filter(|_| now >= walk.awaited_until)
     }
 
-    /// Whether a header here proves the credits up to `count`, although they may not have come yet.
+    /// Returns whether a known header proves the credits up to `count`, even if they have not
+    /// arrived yet.
     pub(super) fn expects(&self, count: u64) -> bool {
         let walked = self.walk.iter().map(|(walk, _)| walk.end);
         walked
@@ -276,8 +293,8 @@ impl Inbox {
             if self.holds(point) {
                 self.held.retain(|parcel| parcel.after().count > point.count);
             } else {
-                // What is held is the beginning of the cut's chain, or another chain of a dishonest
-                // source.
+                // The held parcels are either just a prefix of the cut's chain, or another chain of
+                // a dishonest source. Replace them with the fetched ones.
                 self.held.clear();
                 self.store(
                     cx,
@@ -287,21 +304,23 @@ impl Inbox {
             self.cursor = cx.ledger.cursor(self.source);
             self.headers.retain(|count, _| *count > point.count);
         }
-        // The reader does not show what this very step has stored. The next header or cut reads on
-        // instead.
+        // Load the next credits into memory, unless this step has stored parcels, which the reader
+        // cannot see yet. In that case, the next header or cut will load them.
         if self.stored_at != cx.now {
             self.advance(cx, &[]);
         }
     }
 
-    /// Whether an honest source could have sent these credits here.
+    /// Returns whether an honest source could have sent these credits: each is well formed, and
+    /// this hop is on its route.
     fn are_fit(&self, cx: &Cx<'_>, parcels: &[Parcel]) -> bool {
         let (routes, here) = (cx.id.network.routes, cx.me().shard);
         let mut credits = parcels.iter().flat_map(Parcel::credits);
         credits.all(|credit| routes.carries(self.source, here, credit) && credit.is_well_formed())
     }
 
-    /// Writes consecutive parcels, and deletes those of any other chain that end among them.
+    /// Writes consecutive parcels to the store. A dishonest source may have sent another chain
+    /// before, so this first deletes all stored parcels that end within the same range of counts.
     fn store(&self, cx: &mut Cx<'_>, parcels: &[Parcel]) {
         let (Some(first), Some(last)) = (parcels.first(), parcels.last()) else { return };
         let end = stored::shard_number_key(self.source, last.after().count);
@@ -318,8 +337,8 @@ impl Inbox {
             .for_each(|parcel| cx.write(stored::put_parcel(Column::Inbox, self.source, parcel)));
     }
 
-    /// Ends a walk that has reached the stored credits, and begins the next one. The reader does
-    /// not show the parcels `just_stored` yet.
+    /// Finishes the walk if it has reached the stored credits, and starts the next one.
+    /// `just_stored` are the parcels that this step has written, which the reader cannot see yet.
     fn advance(&mut self, cx: &mut Cx<'_>, just_stored: &[Parcel]) {
         let stored = self.stored();
         if let Some((walk, proof)) = self.walk.take_if(|(walk, _)| walk.descent.count <= stored)
@@ -345,7 +364,8 @@ impl Inbox {
         }
     }
 
-    /// Holds further stored parcels, up to any point that the next cut may name.
+    /// Loads further stored parcels into memory, up to the furthest point that the next cut may
+    /// name.
     fn fill(&mut self, cx: &mut Cx<'_>, just_stored: &[Parcel]) {
         let most = super::share(cx, self.source).saturating_add(MAX_PARCEL_CREDITS as u64);
         let (end, here) =
@@ -366,7 +386,8 @@ impl Inbox {
                     Parcel::from_bytes(&row, row.len()).ok()
                 });
             let Some(parcel) = parcel.filter(|parcel| parcel.before() == tip) else {
-                // The later headers are of another chain.
+                // The next parcel does not continue this chain, so the later headers belong to
+                // another one.
                 return self.headers.retain(|count, _| *count <= tip.count);
             };
             for credit in parcel

@@ -1,5 +1,5 @@
-//! Final entries that have not run yet: jobs for the executor, and how far the log may be ahead of
-//! it (protocol.md 9.4).
+//! The backlog of final log entries that have not run yet. This module hands them to the executor
+//! as jobs, and limits how far the log may get ahead of it (protocol.md 9.4).
 
 use super::Order;
 use super::log::OPEN_MAX;
@@ -9,25 +9,25 @@ use crate::planted::{Bug, planted};
 use smt_types::log::{Entry, Item};
 use std::collections::VecDeque;
 
-/// Final entries that have not run, from which on a member votes for no more.
+/// A member stops voting while this many final entries have not run.
 pub const BACKLOG_MAX: u64 = 32;
 
-/// Most entries of a job.
+/// The most entries in one job.
 const JOB_MAX: u64 = 256;
 
-/// What waits for the executor.
+/// The work that waits for the executor.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Backlog {
     /// The job whose results are awaited.
     pub(super) job: Option<JobId>,
-    /// Up to which position the log became ready at which time, ascending. Only positions that have
-    /// not run.
+    /// When the log became ready to run up to each position, as ascending (position, time) pairs.
+    /// Positions that have run are removed.
     ready: VecDeque<(u64, u64)>,
 }
 
 impl Order {
     /// Hands the next final entries to the executor, unless it is busy.
-    pub(super) fn run(&mut self, cx: &mut Cx<'_>) {
+    pub(super) fn execute_final_entries(&mut self, cx: &mut Cx<'_>) {
         let (ran, ready) = (cx.ledger.ran(), self.log.ready().position);
         let times = &mut self.backlog.ready;
         times.drain(..times.partition_point(|(position, _)| *position <= ran));
@@ -56,28 +56,31 @@ impl Order {
         self.backlog.job.is_some()
     }
 
-    /// The time up to which this replica has run all that was final here. The sequencer is judged
-    /// as of that time: an operation that still waits may be in the backlog, and a slow executor
-    /// must not look like a dead sequencer.
+    /// Returns the time up to which this replica has caught up: it has run every entry that was
+    /// final by then.
+    ///
+    /// The sequencer is judged as of that time rather than now. An operation that seems to be
+    /// waiting may be in a final entry that we have not run yet, and our own slow executor must not
+    /// make us suspect the sequencer.
     pub(super) fn caught_up_at(&self, cx: &Cx<'_>) -> u64 {
         self.backlog.ready.front().map_or(cx.now, |(_, at)| *at)
     }
 
-    /// Whether the sequencer has to wait for its executor. Longer queues belong in the pool, which
-    /// is bounded and fair.
+    /// Returns whether the sequencer must wait for its executor before it makes another entry.
+    /// Excess operations then queue in the mempool, which is bounded and fair.
     pub(super) fn is_far_ahead(&self, cx: &Cx<'_>) -> bool {
         self.log.end().position >= cx.ledger.ran().saturating_add(OPEN_MAX)
     }
 
-    /// Whether this member's votes have to wait for its executor. So the log keeps to the pace of a
-    /// quorum, whose cuts wait for the backlog.
+    /// Returns whether this member must wait for its executor before it votes again. This keeps the
+    /// log to a pace that a quorum can run, which matters because cuts wait for the backlog.
     pub(super) fn is_far_behind(&self, cx: &Cx<'_>) -> bool {
         self.is_running()
             && self.log.ready().position >= cx.ledger.ran().saturating_add(BACKLOG_MAX)
     }
 
-    /// Whether the entries that have not run here fill their share of memory. Then a member takes
-    /// only those that the cut under way names.
+    /// Returns whether the entries that have not run here have reached their memory limit. A member
+    /// then accepts only entries that the cut in progress names.
     pub(super) fn is_full(&self, cx: &Cx<'_>) -> bool {
         let entries = self.entries.range(cx.ledger.ran().saturating_add(1)..);
         let arguments =
@@ -88,7 +91,8 @@ impl Order {
     }
 }
 
-/// Whether an entry delivers from a cut that this replica has not executed (rule cut-first).
+/// Returns whether an entry delivers messages from a cut that this replica has not executed yet
+/// (rule cut-first).
 pub(super) fn waits_for_cut(cx: &Cx<'_>, entry: &Entry) -> bool {
     entry.needs_cut_after(cx.ledger.epoch()) && !planted(Bug::DeliverBeforeCut)
 }

@@ -1,61 +1,71 @@
-//! Since when the sequencer is to blame for work that waits (protocol.md 9.3).
+//! Tracks how long work has waited through the sequencer's fault (protocol.md 9.3).
 //!
-//! Under load an honest sequencer holds work back, because the budget is spent or other shares come
-//! first. That must not count, or strangers could depose it. But a lying sequencer can make such
-//! load itself, so each excuse has an end:
+//! The sequencer divides the shard's budget among *shares*, the parties that pay for work. A *line*
+//! is one share's work of one kind: operations, queued calls or upgrade steps. Budget is measured
+//! as the time that it takes to refill. A share is in *debt* if it has recently used more than its
+//! fair part (`shares.rs`).
 //!
-//! | excuse | ends |
-//! | --- | --- |
-//! | the buckets are low, or the log waits for a cut | with the cut that shows that they have filled; so a dead sequencer is replaced |
-//! | the shard is busy with other shares | when they have used more than a fair sequencer gives them before a share without debt |
-//! | the share is busy with its other items | when it has had more turns than a fair sequencer needs to reach the oldest |
+//! Under load an honest sequencer holds work back. Such delays must not count, or anybody could
+//! depose a sequencer by creating load. So the sequencer has three *excuses*. But a Byzantine
+//! sequencer can create the load itself, so each excuse has an end:
+//!
+//! - The budget is low, or the log waits for a cut. This excuse ends when a cut shows that it no
+//!   longer applies, so a dead sequencer is still replaced.
+//! - The shard is busy with other shares. This ends when those shares have used more than a fair
+//!   sequencer would give them before it serves a share without debt.
+//! - The share is busy with its own other items. This ends when the share has had more turns than a
+//!   fair sequencer needs to reach the share's oldest item.
 
 use super::log::OPEN_MAX;
 use super::shares::{Charge, Line, QUANTUM_NS, Shares, Work};
 use crate::budget::Share;
 use std::collections::BTreeMap;
 
-/// A shard is busy while it uses more than one part in so many of its budget. A slow machine may
-/// not manage all of it.
+/// A shard is busy while it uses more than its budget divided by this. The threshold is low because
+/// a slow machine may be unable to use the whole budget.
 const BUSY_PART: u64 = 16;
 
-/// The shard counts as busy once its use is so far ahead of that rate, and for at most two seconds
-/// after it has fallen below.
+/// The shard counts as busy once it has used this much more budget than the rate of `BUSY_PART`
+/// allows, in nanoseconds. The excess is capped at `BUSY_NS_MAX`, so the shard stays busy for at
+/// most two seconds after its use has fallen below that rate.
 const BUSY_NS: u64 = 2 * QUANTUM_NS;
 const BUSY_NS_MAX: u64 = BUSY_NS + 2_000_000_000 / BUSY_PART;
 
-/// Work that could run.
+/// The work of one line that is ready to run.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Ready {
-    /// Since when its oldest item could.
+    /// Since when the oldest item has been ready.
     pub(super) since: u64,
-    /// How many lanes take turns in it.
+    /// How many lanes take turns in the line.
     pub(super) lanes: u64,
 }
 
-/// How the oldest item of a line has fared.
+/// The waiting history of the oldest item of a line.
 #[derive(Clone, Debug, Default)]
 struct Wait {
     since: u64,
-    /// Entries that have served its share, and the most lanes that it has had to take turns with.
+    /// The number of entries that have served the item's share. `lanes` is the most lanes that the
+    /// item has had to take turns with.
     turns: u64,
     lanes: u64,
-    /// What others have used since its share was last served or in debt, and how much they may.
+    /// The budget that other shares have used since the item's share was last served or in debt.
+    /// `allowed_ns` is how much they may use.
     passed_ns: u64,
     allowed_ns: u64,
-    /// When its excuses ended.
+    /// When the sequencer ran out of excuses for this item.
     overdue_at: Option<u64>,
 }
 
-/// What waits, as one member sees it. Times in microseconds.
+/// The waiting work, as one member sees it. Points in time are in microseconds.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Delays {
     waits: BTreeMap<Line, Wait>,
-    /// The budget keeps the sequencer from listing anything.
+    /// Whether the budget keeps the sequencer from putting anything into an entry.
     is_held: bool,
-    /// When that last was so, or a busy shard last ran an entry.
+    /// When the budget last held everything back, or the shard last ran an entry while it was busy.
     excused_at: u64,
-    /// How far the shard's use was ahead of the rate that makes it busy, and when.
+    /// How far the shard's use was ahead of the busy rate, in nanoseconds of the budget, and when
+    /// that was measured.
     ahead: (u64, u64),
 }
 
@@ -67,9 +77,9 @@ impl Delays {
         }
     }
 
-    /// Notes which lines have work now. A line of tasks has waited since it came or since it last
-    /// ran.
-    pub(super) fn see(&mut self, ready: &BTreeMap<Line, Ready>) {
+    /// Records which lines have work ready now. The wait of a line of tasks counts from when it
+    /// appeared or last ran.
+    pub(super) fn update_ready(&mut self, ready: &BTreeMap<Line, Ready>) {
         self.waits.retain(|line, _| ready.contains_key(line));
         for (line, ready) in ready {
             let wait = self
@@ -83,15 +93,16 @@ impl Delays {
         }
     }
 
-    /// An entry has run. `shares` does not include it yet. `contenders`: how many shares it has
-    /// charged or left waiting.
+    /// Updates all waits after an entry has run. `shares` must not include the entry's charges yet.
+    /// `contenders` is the number of shares that the entry has charged or left waiting.
     pub(super) fn ran(&mut self, now: u64, charges: &[Charge], contenders: usize, shares: &Shares) {
         let mut used: BTreeMap<Share, u64> = BTreeMap::new();
         for &Charge { line, time_ns, has_run } in charges {
             let sum_ns = used.entry(line.0).or_default();
             *sum_ns = sum_ns.saturating_add(time_ns);
-            // Only the first of a queue can run, so that is progress. An object that cancels its
-            // first call makes none.
+            // An object's queued calls run strictly in order, so any call that has run was the
+            // oldest, and the line's wait starts anew. If the object has only cancelled its first
+            // call, nothing has run and the wait continues.
             if let Some(wait) =
                 self.waits.get_mut(&line).filter(|_| has_run && line.1 != Work::Operations)
             {
@@ -99,8 +110,10 @@ impl Delays {
             }
         }
         let spent_ns = used.values().copied().fold(0, u64::saturating_add);
-        // Each other share goes first until it owes a quantum, with one surprise on top. Three
-        // quarters of all that is forgiven meanwhile.
+        // Work out how much a fair sequencer may give each other share before it serves a waiting
+        // one. It may serve that share until the share's debt reaches `QUANTUM_NS`, plus one
+        // unexpectedly expensive item. Only a quarter of what a share uses stays as debt, because
+        // the rest is forgiven meanwhile, so multiply by four.
         let each_ns = used
             .values()
             .max()
@@ -127,7 +140,8 @@ impl Delays {
         }
     }
 
-    /// Another sequencer takes over. It is not to blame for what the last one has left out.
+    /// Resets the excuses when another sequencer takes over, because it is not to blame for what
+    /// its predecessor has left out.
     pub(super) fn restart(&mut self) {
         self.waits
             .values_mut()
@@ -139,8 +153,8 @@ impl Delays {
         self.waits.keys().any(|(_, work)| *work != Work::Operations)
     }
 
-    /// Since when something has waited without an excuse. `operations`: since when the oldest
-    /// operation could have run.
+    /// Returns since when some work has been waiting without an excuse. `operations` is the time
+    /// since which the oldest operation has been ready.
     pub(super) fn waiting_since(&self, operations: Option<u64>) -> Option<u64> {
         let is_there =
             |(line, _): &(&Line, &Wait)| line.1 != Work::Operations || operations.is_some();
@@ -167,7 +181,7 @@ mod tests {
     fn blamed_from(time_ns: u64, served: impl Fn(u64) -> Line) -> u64 {
         let (mut delays, shares) = (Delays::default(), Shares::default());
         for now in (20_000..20_000_000).step_by(20_000) {
-            delays.see(&BTreeMap::from([(VICTIM, Ready { since: 0, lanes: 1 })]));
+            delays.update_ready(&BTreeMap::from([(VICTIM, Ready { since: 0, lanes: 1 })]));
             delays.ran(now, &[Charge { line: served(now), time_ns, has_run: true }], 10, &shares);
         }
         delays.waiting_since(Some(0)).unwrap()

@@ -1,5 +1,10 @@
 //! Sequencer failover: when a replica suspects the sequencer, and what a cut decides about the log
 //! (protocol.md 9).
+//!
+//! A replica that *suspects* the sequencer of having failed states that in its report for the next
+//! cut. If a quorum (q) of reports do, the cut appoints the next sequencer, which begins a new
+//! term. *Patience* is the exponent of the suspicion timeout. It rises with suspicions and falls in
+//! calm epochs.
 
 use super::log::{Log, LogReport};
 use crate::planted::{Bug, planted};
@@ -7,49 +12,51 @@ use crate::timeouts::{DOUBLINGS_MAX, RoundTrip, Wait};
 use smt_types::{Epoch, LogHead, ReplicaIndex};
 use std::collections::BTreeMap;
 
-/// Highest patience. Each step doubles [`Wait::Sequencer`].
+/// The highest patience. Each step doubles [`Wait::Sequencer`].
 pub const PATIENCE_MAX: u8 = DOUBLINGS_MAX;
 
-/// Longest time that an operation may wait while others become final, in µs.
+/// The longest that an operation may wait while other operations become final, in microseconds.
 const STARVED_US: u64 = 10_000_000;
 
-/// Time without a final entry after which the sequencer suspects itself, in µs. It is longer than
-/// the others wait at any patience and distance.
+/// The time without a final entry after which the sequencer suspects itself, in microseconds. It is
+/// longer than the other replicas wait at any patience and distance.
 const RESIGN_US: u64 = 5_000_000;
 
-/// Epochs after which patience falls by one.
+/// The number of epochs after which patience falls by one.
 const CALM_EPOCHS: u64 = 8;
 
-/// What a replica judges the sequencer by. Times in µs.
+/// The observations by which a replica judges the sequencer. Times are in microseconds.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Progress {
-    /// When it executed the cut that appointed the sequencer.
+    /// When this replica executed the cut that appointed the sequencer.
     pub appointed_at: u64,
     /// When an entry last became final here.
     pub final_at: u64,
-    /// Since when the oldest operation that could be run has waited.
+    /// Since when the oldest operation that is ready to run has been waiting.
     pub waiting_since: Option<u64>,
-    /// Reports of the open epoch that suspect the sequencer.
+    /// The number of reports for the next cut that suspect the sequencer.
     pub suspecting: usize,
 }
 
-/// From when on this replica suspects the sequencer if nothing changes. Its first report of an
-/// epoch is then signed at once.
+/// Returns the time from which this replica suspects the sequencer if nothing changes, or `None` if
+/// it has no reason to. From then on it signs its first report of an epoch at once.
 #[must_use]
 pub fn suspects_from(log: &Log, progress: &Progress, round_trip: RoundTrip) -> Option<u64> {
     if log.is_sequencer() {
-        // Its entries may be too old to get votes, after a long outage. If only a quorum is up, a
-        // hand-over takes its own suspicion too.
+        // The sequencer must be able to suspect itself. After a long outage, its entries may be too
+        // old to get votes, so it has to be replaced. That takes a quorum of suspicions, and if
+        // only a quorum of replicas is up, the sequencer is one of them.
         let idle_since = progress.waiting_since?.max(progress.final_at).max(progress.appointed_at);
         return Some(idle_since.saturating_add(RESIGN_US));
     }
     let (_, liars) = log.committee();
-    // An honest replica suspects it already. Half the time is enough to follow it, or the cut would
-    // keep a dead sequencer.
+    // If more replicas suspect the sequencer than can be Byzantine, at least one of them is honest.
+    // In that case, suspect it after half the usual time. Otherwise our report might come without a
+    // suspicion, and the cut would keep a dead sequencer.
     let follows = progress.suspecting > liars;
     let wait = round_trip.backed_off_us(Wait::Sequencer, log.cut().patience.into());
     let starved = wait.saturating_mul(8).min(STARVED_US);
-    // A new sequencer gets the whole time.
+    // Count no time before the sequencer's appointment, so that a new one gets the whole timeout.
     let after =
         |at: u64, us: u64| {
             at.max(progress.appointed_at)
@@ -64,21 +71,23 @@ pub fn suspects_from(log: &Log, progress: &Progress, round_trip: RoundTrip) -> O
     silent.into_iter().chain(progress.waiting_since.map(|since| after(since, starved))).min()
 }
 
-/// Why reports give no cut.
+/// Why no cut can be derived from a set of reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NoCut {
-    /// This replica's entries, or the votes behind them, are not held here. Ask for them, or leave
-    /// the report out.
+    /// The report of this replica names entries that we lack, or lack the votes for. The caller
+    /// should request them or leave the report out.
     Unproved(ReplicaIndex),
-    /// The log has forked: the shard's cuts stop.
+    /// The log has forked, so the shard's cuts must stop.
     Forked,
 }
 
-/// What the cut of `epoch` says of the log, if it joins these reports: q or more, all upon the cut
-/// that `log` goes on from.
+/// Returns the log's end, sequencer and patience after a cut of `epoch` that merges `reports`.
+/// There must be at least q reports, and all must build on the same cut as `log`.
 ///
 /// # Errors
-/// [`NoCut`]: nobody votes for a cut without holding the log up to its end. The vote is synced together with those entries.
+/// [`NoCut`] if the log has forked or this replica lacks entries that a report names. A replica
+/// must hold the log up to a cut's end before it votes for the cut, and syncs those entries with
+/// its vote.
 pub fn next_cut(
     log: &Log,
     epoch: Epoch,
@@ -93,7 +102,8 @@ pub fn next_cut(
     let (quorum, liars) = log.committee();
     let suspecting = reports.values().filter(|report| report.doubt).count();
     let mut cut = *log.cut();
-    // All these points are on the one chain held here, so the highest covers the others.
+    // All these points are on the one chain that this replica holds, so the highest covers the
+    // others.
     cut.end = reports.values().map(|report| report.log).max().unwrap_or(cut.end);
     if suspecting > liars {
         cut.patience = cut.patience.saturating_add(1).min(PATIENCE_MAX);
@@ -107,8 +117,9 @@ pub fn next_cut(
     Ok(cut)
 }
 
-/// The same for the cut after an announcement. Its suspicions say nothing about the sequencer, and
-/// the `replaced` seat may not be there for a while.
+/// Like `next_cut`, but for the cut after a reconfiguration is announced. Every report for it
+/// suspects the sequencer, so patience does not change. The `replaced` seat is not appointed,
+/// because it may be absent for a while.
 pub(crate) fn last_cut(
     log: &Log,
     epoch: Epoch,
@@ -122,7 +133,7 @@ pub(crate) fn last_cut(
     Ok(LogHead { patience: before.patience, sequencer, ..cut })
 }
 
-/// The next one after `old` in committee order among `reporters`, which ascend.
+/// Returns the first of the ascending `reporters` after `old`, wrapping around at the end.
 fn after(
     old: ReplicaIndex,
     mut reporters: impl Iterator<Item = ReplicaIndex> + Clone,

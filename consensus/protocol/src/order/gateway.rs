@@ -1,8 +1,13 @@
-//! Clients' operations: admitted, sent to all members, answered when they have been run here.
+//! The gateway's role for operations: it admits them from clients, sends them to the other members,
+//! and retransmits them until they have run (protocol.md 9.1).
+//!
+//! A *lane* is a caller's sequence of operations on one object, numbered by seq. A *confirmation*
+//! is an empty operation that a member signs itself. Once it has run, that member's state includes
+//! everything that was answered before, which makes a *confirmed read* possible.
 
 use super::Order;
 use super::load::{agreed_us, entry_time, is_paid};
-use super::pool::{Claim, Waiting};
+use super::mempool::{Claim, Waiting};
 use crate::context::{Cx, Timer};
 use crate::effect::{Done, Effect, Ignored, Token, Unordered};
 use crate::ports::LaneState;
@@ -16,11 +21,11 @@ use smt_types::{Bounded, OperationId, PublicKey, ReplicaIndex, Seq, Signature, S
 /// How far ahead of its lane's next seq an operation may be.
 const AHEAD_MAX: u64 = 1_024;
 
-/// Bytes of operations in one message, about.
+/// The approximate size limit of one message of operations, in bytes.
 const MESSAGE_BYTES: usize = 1 << 20;
 
 impl Order {
-    /// A client's operation. The same bytes again are always safe.
+    /// Handles an operation that a client submits. Resubmitting the same bytes is always safe.
     pub(crate) fn on_operate(
         &mut self,
         cx: &mut Cx<'_>,
@@ -35,20 +40,23 @@ impl Order {
             Err(refused) => return cx.out(Effect::Done(token, Err(refused))),
         };
         let (key, seq) = (signed.operation.lane_id(), signed.operation.seq);
-        if self.pool.get_mut(&key, seq).is_none() {
-            // Peers expect a member's operation in the log whatever its seq, so it must not wait
-            // for its turn here.
+        if self.mempool.get_mut(&key, seq).is_none() {
+            // An operation that a committee member has signed may enter the log regardless of its
+            // seq, and peers expect it to. So keep it without the lane's state, which would make it
+            // wait for earlier seqs.
             let state = (!is_member(cx, &signed.operation.caller)).then_some(state);
             self.keep(cx, me, signed.clone(), state);
             self.fresh.push(signed);
         }
-        if let Some(waiting) = self.pool.get_mut(&key, seq) {
+        if let Some(waiting) = self.mempool.get_mut(&key, seq) {
             waiting.tokens.push(token);
         }
         self.flush_soon(cx);
     }
 
-    /// Whether an operation may wait here: the state of its lane; or what came of it.
+    /// Checks whether an operation may enter the mempool. Returns `Ok(Ok(_))` with the state of its
+    /// lane if it may, `Ok(Err(_))` with its result if it has run already, and `Err(_)` if it is
+    /// refused.
     fn admit(
         &mut self,
         cx: &Cx<'_>,
@@ -77,14 +85,14 @@ impl Order {
             }
         };
         let (me, next) = (cx.me().replica, state.next);
-        match self.pool.get_mut(&key, seq).map(|waiting| waiting.id) {
+        match self.mempool.get_mut(&key, seq).map(|waiting| waiting.id) {
             Some(other) if other != id => Err(Unordered::SeqConflict { seq, other }),
             Some(_) => Ok(Ok(state)),
             None if seq.0.saturating_sub(next.0) > AHEAD_MAX => {
                 Err(Unordered::SeqTooHigh { got: seq, next, ahead: AHEAD_MAX })
             }
-            None if !self.pool.has_room(&claim(cx, me, operation), &key, seq, Some(state)) => {
-                Err(Unordered::Overloaded { held: self.pool.len() })
+            None if !self.mempool.has_room(&claim(cx, me, operation), &key, seq, Some(state)) => {
+                Err(Unordered::Overloaded { held: self.mempool.len() })
             }
             None => cx
                 .ledger
@@ -93,8 +101,8 @@ impl Order {
         }
     }
 
-    /// Puts an operation into the pool. The clients of one that has to make room for it may send
-    /// theirs again.
+    /// Puts an operation into the mempool. If that displaces others, their clients get `overloaded`
+    /// and may resubmit.
     fn keep(
         &mut self,
         cx: &mut Cx<'_>,
@@ -104,14 +112,14 @@ impl Order {
     ) {
         let due = cx.now.saturating_add(cx.wait_us(Wait::Resend));
         let displaced =
-            self.pool.insert(cx.now, due, &claim(cx, from, &signed.operation), signed, state);
+            self.mempool.insert(cx.now, due, &claim(cx, from, &signed.operation), signed, state);
         for token in displaced.into_iter().flat_map(|waiting| waiting.tokens) {
-            cx.out(Effect::Done(token, Err(Unordered::Overloaded { held: self.pool.len() })));
+            cx.out(Effect::Done(token, Err(Unordered::Overloaded { held: self.mempool.len() })));
         }
     }
 
-    /// A client wants to see what was answered before now. One empty operation does for all who ask
-    /// before it is signed.
+    /// Handles a client's request for a confirmed read. One confirmation serves all requests that
+    /// arrive before it is signed.
     pub(crate) fn on_confirm(&mut self, cx: &mut Cx<'_>, token: Token) {
         match cx.why_not_voting() {
             Some(reason) => cx.out(Effect::Done(token, Err(Unordered::NotVoting(reason)))),
@@ -122,7 +130,7 @@ impl Order {
         }
     }
 
-    /// A client waits here for a position that others may have.
+    /// Requests the log up to `position` from peers, because a client is waiting for it.
     pub(crate) fn on_await(&mut self, cx: &mut Cx<'_>, position: u64) {
         if position > self.log.ready().position {
             self.awaited = (position, cx.now.saturating_add(super::AWAIT_US));
@@ -130,8 +138,8 @@ impl Order {
         }
     }
 
-    /// An operation of this replica's own, without effect: it only takes a place in the log. Its
-    /// caller is a member, which no program sees.
+    /// Signs a confirmation for all clients that wait for a confirmed read. It has no effect apart
+    /// from taking a place in the log, and no program sees it because its caller is a member.
     fn sign_confirmation(&mut self, cx: &mut Cx<'_>) {
         let me = cx.me();
         let Some(keys) = cx.id.committee.keys(me.replica) else { return };
@@ -143,7 +151,7 @@ impl Order {
             object: smt_types::Address::default(),
             caller: keys.ed25519,
             lane: 0,
-            // Never used twice: a restart takes longer than a microsecond.
+            // The time serves as a unique seq, because a restart takes longer than a microsecond.
             seq: Seq(cx.now),
             expires_us: 0,
             fuel: 0,
@@ -156,39 +164,41 @@ impl Order {
         let signed = SignedOperation { operation, signature };
         self.keep(cx, me.replica, signed.clone(), None);
         self.fresh.push(signed);
-        if let Some(waiting) = self.pool.get_mut(&key, seq) {
+        if let Some(waiting) = self.mempool.get_mut(&key, seq) {
             waiting.tokens.append(&mut self.confirming);
         }
     }
 
-    /// Operations go on once the driver has passed in all that it has at hand.
+    /// Schedules the sending of new operations for when the driver has passed in all inputs that it
+    /// has ready.
     pub(crate) fn flush_soon(&mut self, cx: &mut Cx<'_>) {
-        self.look(cx);
+        self.arm_waiting_check_timer(cx);
         if !std::mem::replace(&mut self.is_flushing, true) {
             cx.arm(0, Timer::Order);
         }
     }
 
+    /// Sends the operations that have arrived since the last flush, and advances the log.
     pub(crate) fn on_flush_timer(&mut self, cx: &mut Cx<'_>) {
         (self.is_flushing, self.pace.held_at) = (false, None);
         if cx.is_working() {
             self.sign_confirmation(cx);
         }
         let fresh = std::mem::take(&mut self.fresh);
-        // Those of the sequencer's clients go with its entries.
+        // The sequencer does not send its own clients' operations, because its entries carry them.
         for message in if self.log.is_sequencer() { Vec::new() } else { messages(fresh) } {
-            // In a triad one suspicion is enough to start a hand-over, so the third member needs a
-            // copy only if an operation is late.
+            // In a triad, send only to the sequencer. One suspicion is enough to start replacing
+            // it, so the third member needs a copy only if an operation is late.
             if cx.id.is_pair_enough() {
                 cx.send(cx.id.peer(self.log.cut().sequencer), message);
             } else {
                 cx.broadcast(message);
             }
         }
-        self.go_on(cx);
+        self.advance(cx);
     }
 
-    /// Operations that another member holds.
+    /// Handles operations that another member has sent.
     pub(crate) fn on_operations(
         &mut self,
         cx: &mut Cx<'_>,
@@ -206,7 +216,8 @@ impl Order {
         }
     }
 
-    /// Keeps an operation until it has been run. Returns whether it is new here.
+    /// Adds an operation from a peer to the mempool, if it is admissible. Returns whether it was
+    /// added.
     pub(super) fn take_operation(
         &mut self,
         cx: &mut Cx<'_>,
@@ -217,8 +228,8 @@ impl Order {
         let state = if is_member(cx, &operation.caller) {
             None
         } else {
-            // Of an unknown object, and what is passed or far ahead by its seq or its time: nobody
-            // runs it.
+            // Drop an operation that no replica would run: its object is unknown, or its seq or
+            // expiry is past or far ahead.
             let is_near = |state: &LaneState| {
                 operation.seq.0.checked_sub(state.next.0).is_some_and(|ahead| ahead <= AHEAD_MAX)
             };
@@ -228,50 +239,61 @@ impl Order {
             }
         };
         if let Some(Waiting { tokens, .. }) =
-            state.and_then(|_| self.pool.give_way(operation, entry_time(cx)))
+            state.and_then(|_| self.mempool.evict_expiring(operation, entry_time(cx)))
         {
             tokens
                 .into_iter()
                 .for_each(|token| cx.out(Effect::Done(token, Err(Unordered::Expired))));
         }
-        let is_new = self.pool.get_mut(&key, operation.seq).is_none()
+        let is_new = self.mempool.get_mut(&key, operation.seq).is_none()
             && (state.is_none() || cx.ledger.unpaid(&key, agreed_us(cx)).is_none())
-            && self.pool.has_room(&claim(cx, from.replica, operation), &key, operation.seq, state);
+            && self.mempool.has_room(
+                &claim(cx, from.replica, operation),
+                &key,
+                operation.seq,
+                state,
+            );
         if is_new {
             self.keep(cx, from.replica, signed, state);
         }
         is_new
     }
 
-    /// Looks after what waits: sends it again, or gives it up.
-    pub(crate) fn on_look_timer(&mut self, cx: &mut Cx<'_>) {
-        self.is_looking = false;
-        if self.pool.review(cx.now, |lane| cx.ledger.lane(lane)) {
+    /// Checks on the waiting operations and entries, and retransmits them or gives them up.
+    pub(crate) fn on_waiting_check_timer(&mut self, cx: &mut Cx<'_>) {
+        self.is_waiting_check_armed = false;
+        if self.mempool.refresh_objects(cx.now, |lane| cx.ledger.lane(lane)) {
             self.flush_soon(cx);
         }
-        // The sequencer may lack what waits here. It must get a copy before it is suspected, and a
-        // large pool pauses for longer than that.
+        // The sequencer may never have received an operation that waits here, so we must resend it
+        // before we suspect the sequencer. Operations are resent in sweeps, the periodic passes
+        // over the mempool. In a large mempool the next sweep may come too late, so force one in
+        // time.
         let idle_since =
-            self.pool.waiting_since(entry_time(cx)).map(|since| since.max(self.final_at));
-        if self.pool.start_sweep(
+            self.mempool.waiting_since(entry_time(cx)).map(|since| since.max(self.final_at));
+        if self.mempool.start_sweep(
             cx.now,
             idle_since.map(|since| since.saturating_add(cx.wait_us(Wait::Resend))),
         ) {
             self.sweep(cx);
         }
         self.send_open_entries(cx);
-        self.look(cx);
+        self.arm_waiting_check_timer(cx);
     }
 
+    /// Drops the operations that have expired or are not paid for, and retransmits those due.
     fn sweep(&mut self, cx: &mut Cx<'_>) {
         let time_us = entry_time(cx);
-        for Waiting { tokens, signed, .. } in self.pool.expired(cx.now, time_us) {
+        for Waiting { tokens, signed, .. } in self.mempool.remove_expired(cx.now, time_us) {
             let is_overdue = (1..=time_us).contains(&signed.operation.expires_us);
             let why = if is_overdue { Unordered::Overdue } else { Unordered::Expired };
             tokens.into_iter().for_each(|token| cx.out(Effect::Done(token, Err(why.clone()))));
         }
-        // Such an operation may be in an entry already, so its client has to ask again.
-        let (unpaid, has_resumed) = self.pool.unpaid(|lane, share| is_paid(cx, lane, share));
+        // Drop the operations whose payers can no longer pay. Such an operation may be in an entry
+        // already and still run, so its client gets `Expired` rather than a refusal, and has to
+        // resubmit it to learn the outcome.
+        let (unpaid, has_resumed) =
+            self.mempool.remove_unpaid(|lane, share| is_paid(cx, lane, share));
         unpaid
             .into_iter()
             .flat_map(|waiting| waiting.tokens)
@@ -280,7 +302,7 @@ impl Order {
             self.flush_soon(cx);
         }
         let (me, sequencer) = (cx.me().replica, self.log.cut().sequencer);
-        let (own, others) = self.pool.again(cx.now, cx.round_trip(), me);
+        let (own, others) = self.mempool.due_for_resend(cx.now, cx.round_trip(), me);
         for message in messages(own) {
             cx.broadcast(message);
         }
@@ -292,7 +314,8 @@ impl Order {
     }
 }
 
-/// Why an operation without an outcome here cannot wait in the pool. `state`: that of its lane.
+/// Returns why an operation that has no stored outcome is refused. `state` is the state of its
+/// lane.
 fn why_not(
     cx: &Cx<'_>,
     operation: &Operation,
@@ -301,7 +324,9 @@ fn why_not(
 ) -> Unordered {
     let Operation { seq, expires_us, .. } = *operation;
     let next = cx.ledger.next_seq(&operation.lane_id());
-    // Outcomes come neither with a fetched state nor back once they are deleted.
+    // The lack of a stored outcome does not always prove that the operation never ran. The outcome
+    // may have been pruned. Or the operation may have run before this replica fetched its state
+    // from peers, and a fetched state has no outcomes.
     let unless_forgotten = |why| match stored::outcomes_since_us(cx.reader) {
         Some(since_us) if since_us <= expires_us.saturating_sub(LIFETIME_US) => why,
         _ => Unordered::Forgotten,
@@ -317,14 +342,17 @@ fn why_not(
     }
 }
 
+/// Returns the member and the share that an operation counts against in the mempool.
 fn claim(cx: &Cx<'_>, from: ReplicaIndex, operation: &Operation) -> Claim {
     let share = cx.ledger.share(&operation.lane_id());
-    // A member signs few confirmations, and each serves many clients.
+    // Confirmations get the highest weight, because a member signs few of them and each serves many
+    // clients.
     let weight = share.holder().map_or(u32::MAX, |holder| cx.ledger.units(holder));
     Claim { from, members: cx.id.committee.size(), share, weight }
 }
 
-/// Whether a key is that of a member: its operations only take a place in the log.
+/// Returns whether `key` belongs to a member of the committee. A member's operations do nothing but
+/// take a place in the log.
 pub(super) fn is_member(cx: &Cx<'_>, key: &PublicKey) -> bool {
     cx.id
         .committee
@@ -332,7 +360,7 @@ pub(super) fn is_member(cx: &Cx<'_>, key: &PublicKey) -> bool {
         .any(|replica| cx.id.committee.keys(replica).is_some_and(|keys| keys.ed25519 == *key))
 }
 
-/// Operations in as many messages as they need.
+/// Splits operations into as many messages as they need.
 fn messages(operations: Vec<SignedOperation>) -> Vec<Message> {
     let (mut messages, mut part, mut length) = (Vec::new(), Vec::new(), 0usize);
     for signed in operations {
@@ -349,5 +377,5 @@ fn messages(operations: Vec<SignedOperation>) -> Vec<Message> {
     messages
 }
 
-/// What an unsigned record has instead of a signature.
+/// The placeholder signature of a record that is not signed yet.
 pub(super) const UNSIGNED: Signature = Signature([0; 64]);

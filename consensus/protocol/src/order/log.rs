@@ -1,12 +1,18 @@
-//! The log as one replica knows it: which entries it holds, what it may sign next, and what is
-//! final (protocol.md 9).
+//! One replica's view of the log: which entries it holds, what it may sign next, and what is final
+//! (protocol.md 9).
 //!
-//! It knows positions, digests and voters, but no operations, disks or keys. Whoever drives it has
-//! checked signatures, and hands in an entry once its stamps and items allow a vote. The driver
-//! signs, stores and sends what comes out.
+//! An entry is *fixed* once no other entry can become final at its position. In a triad the
+//! sequencer's signature is enough for that, and a larger committee needs a quorum (q) of prepare
+//! votes. An entry is *final* with q commit votes, or once it is in a decided cut. A quorum for an
+//! entry also covers all earlier ones.
 //!
-//! All entries and votes here are of one term, that of the newest cut executed. Those of other
-//! terms are ignored, and a hand-over drops what it does not cover.
+//! This module sees only positions, digests and voters, but no operations, disks or keys. Its
+//! caller verifies signatures, passes in an entry once its stamps and items allow a vote, and
+//! signs, stores and sends the outputs.
+//!
+//! All entries and votes here belong to one *term*, the tenure of the sequencer named by the newest
+//! executed cut. Those of other terms are ignored. A cut that replaces the sequencer drops the
+//! entries beyond its end.
 
 use crate::planted::{Bug, planted};
 use smt_types::cut::Phase;
@@ -14,71 +20,72 @@ use smt_types::log::{EntryHeader, LogCertificate, LogVote};
 use smt_types::{Bounded, Committee, Digest, Epoch, LogHead, LogPoint, ReplicaIndex, Signature};
 use std::collections::BTreeMap;
 
-/// Entries that may be signed and not final.
+/// The most entries that the sequencer may have signed and that are not final yet.
 pub const OPEN_MAX: u64 = 8;
 
-/// Entries that may be in no cut.
+/// The most entries beyond the newest cut.
 pub const UNCUT_MAX: u64 = 4_096;
 
-/// What the log reads of an entry's header.
+/// The fields of an entry's header that place it in the chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Link {
     /// The epoch whose cut appointed the sequencer.
     pub term: Epoch,
-    /// Who has signed the entry.
+    /// The replica that has signed the entry.
     pub sequencer: ReplicaIndex,
-    /// The entry.
+    /// The entry's position and digest.
     pub point: LogPoint,
-    /// Digest of the entry before.
+    /// The digest of the previous entry.
     pub before: Digest,
 }
 
 impl Link {
-    /// What the log reads of a header.
+    /// Extracts the link from an entry's header.
     #[must_use]
     pub fn of(header: &EntryHeader) -> Link {
         let EntryHeader { term, sequencer, position, before, .. } = *header;
         Link { term, sequencer, point: LogPoint { position, entry: header.digest() }, before }
     }
 
-    /// The entry before.
+    /// Returns the position and digest of the previous entry.
     #[must_use]
     pub fn previous(&self) -> LogPoint {
         LogPoint { position: self.point.position.saturating_sub(1), entry: self.before }
     }
 }
 
-/// What a report says of the log.
+/// The part of a replica's report for a cut that concerns the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LogReport {
     /// The newest entry that the reporter has signed a commit vote for, or the end of the last cut.
     pub log: LogPoint,
-    /// The reporter wants another sequencer, and signs nothing for the log until the cut is
-    /// executed.
+    /// Whether the reporter suspects the sequencer and wants another one. If so, it signs nothing
+    /// for the log until it has executed the cut.
     pub doubt: bool,
 }
 
-/// What became of an entry handed in.
+/// The result of passing an entry to the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Taken {
-    /// It is held.
+    /// The log now holds the entry.
     Held,
-    /// It is of another term or sequencer, in a cut already, or too far ahead for now.
+    /// The entry is of another term or sequencer, is in a cut already, or is too far ahead for now.
     Ignored,
-    /// The sequencer has signed this other entry at the position too. Of the two, the fixed one is
-    /// held, or else the first.
+    /// The sequencer has also signed the entry with this digest at the same position. The log keeps
+    /// whichever is fixed, or else the first.
     Twice(Digest),
 }
 
-/// What became of a vote.
+/// The result of counting a vote.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Counted {
-    /// No quorum yet. A vote of another term, of no member, for a final entry or too far ahead does
-    /// not count at all.
+    /// There is no new quorum. This includes votes that do not count: those of another term or of a
+    /// non-member, and those for an entry that is final or too far ahead.
     Open,
-    /// Its voter has voted for this other entry in the same phase. The vote is not counted.
+    /// The voter has already voted for the entry with this digest at the same position and phase.
+    /// The new vote is not counted.
     Twice(Digest),
-    /// q votes, or more. In the commit phase they prove that the entry is final.
+    /// The entry has at least q votes. In the commit phase they prove that it is final.
     Quorum(LogCertificate),
 }
 
@@ -90,30 +97,30 @@ pub struct Log {
     quorum: usize,
     liars: usize,
     cut: LogHead,
-    /// One entry per position. From four replicas on another one takes its place if that turns out
-    /// to be fixed.
+    /// One entry per position. With four or more replicas, an entry is replaced if another one
+    /// turns out to be fixed.
     entries: BTreeMap<u64, Link>,
-    /// Votes for entries that are not final. Each member has one per position and phase, so a liar
-    /// cannot fill this.
+    /// The votes for entries that are not final. Each member has one per position and phase, so a
+    /// Byzantine member cannot make this grow without bound.
     votes: BTreeMap<(u64, Phase, ReplicaIndex), (Digest, Signature)>,
-    /// n ≥ 4: the newest entry known to be fixed.
+    /// The prepare quorum of the newest entry known to be fixed. Triads do not use it.
     fixed: Option<LogCertificate>,
-    /// The newest entry known to be final, held or not.
+    /// The newest entry known to be final, whether or not this replica holds it.
     last: LogPoint,
-    /// The newest final entry that is held with all before it.
+    /// The newest final entry that this replica holds together with all earlier ones.
     ready: LogPoint,
     /// The newest entry that this replica has signed a commit vote for, or the end of the cut.
     committed: LogPoint,
-    /// Whether this replica wants another sequencer, from its suspecting report until that cut is
-    /// executed.
+    /// Whether this replica suspects the sequencer. This holds from its suspecting report until it
+    /// has executed that report's cut.
     suspects: bool,
     forked: bool,
 }
 
 impl Log {
-    /// The log after a cut. After a restart the driver then hands in what is stored: the newest
-    /// proof, entries and own votes by position, and the report of the open epoch
-    /// ([`Log::resume`]).
+    /// Creates the log as of a cut. After a restart, the caller then passes in what is stored: the
+    /// newest prepare quorum, the entries and our votes in order of position, and our report for
+    /// the next cut ([`Log::resume`]).
     #[must_use]
     pub fn new(committee: &Committee, me: ReplicaIndex, cut: LogHead) -> Log {
         Log {
@@ -133,13 +140,14 @@ impl Log {
         }
     }
 
-    /// What the newest cut executed says.
+    /// Returns the log's end, term and sequencer as of the newest executed cut.
     #[must_use]
     pub fn cut(&self) -> &LogHead {
         &self.cut
     }
 
-    /// The committee's quorum, and how many liars it bears.
+    /// Returns the size of a quorum, and the number of Byzantine members that the committee
+    /// tolerates.
     pub(super) fn committee(&self) -> (usize, usize) {
         (self.quorum, self.liars)
     }
@@ -150,63 +158,69 @@ impl Log {
         self.me == self.cut.sequencer
     }
 
-    /// The newest entry known to be final; so is everything before it.
+    /// Returns the newest entry known to be final. All earlier entries are final too.
     #[must_use]
     pub fn last_final(&self) -> LogPoint {
         self.last
     }
 
-    /// Operations may be run up to this entry: it is final and held, with all before it.
+    /// Returns the entry up to which the log can be run: it is final, and this replica holds it and
+    /// all earlier ones.
     #[must_use]
     pub fn ready(&self) -> LogPoint {
         self.ready
     }
 
-    /// n ≥ 4: the newest quorum of prepare votes. Whoever lacks votes that a liar has sent to some
-    /// only gets it as a whole.
+    /// Returns the newest quorum of prepare votes, which a triad never has. Peers fetch it as a
+    /// whole, because a Byzantine voter may have sent its vote to only some of them.
     #[must_use]
     pub fn fixed(&self) -> Option<&LogCertificate> {
         self.fixed.as_ref()
     }
 
-    /// More members are faulty than the committee bears. This replica signs nothing more for the
-    /// log, nor a cut.
+    /// Returns whether the log has forked, which takes more faulty members than the committee
+    /// tolerates. This replica then signs nothing more for the log or for a cut.
     #[must_use]
     pub fn is_forked(&self) -> bool {
         self.forked
     }
 
-    /// The newest entry that is missing here of those up to `point`: to be asked for. `None` if all
-    /// are held.
+    /// Returns the newest entry up to `point` that this replica lacks and has to request, or `None`
+    /// if it holds them all.
     #[must_use]
     pub fn missing(&self, point: LogPoint) -> Option<LogPoint> {
         let lowest = self.descend(point, self.ready.position);
         (self.held_at(lowest.position) != Some(lowest.entry)).then_some(lowest)
     }
 
-    /// From which position on to ask for entries. Answers are short, so each request has to begin
-    /// with an entry that can be taken in: at the first gap, or where a held entry is not the one
-    /// known to be fixed. That knowledge spreads downwards, one entry at a time.
+    /// Returns the position from which to request entries.
+    ///
+    /// An answer is limited in size, so it must begin with an entry that the log can accept. That
+    /// is the entry at the first gap, or the replacement for a held entry that differs from the one
+    /// known to be fixed. A replacement names its predecessor's digest, and so reveals whether that
+    /// entry must be replaced too.
     #[must_use]
     pub fn first_missing(&self) -> u64 {
         let gap = (self.ready.position.saturating_add(1)..u64::MAX)
             .find(|position| !self.entries.contains_key(position));
         let known = [Some(self.last), self.fixed.as_ref().map(|certificate| certificate.point)];
-        // A certificate can be older than the last cut. Its entry is gone then, and asking for it
-        // again and again would bring no later one.
+        // Ignore a certificate that is older than the last cut. The log has dropped its entry, so
+        // that entry would always seem to be missing. We would request it again and again, and
+        // never get to the later entries.
         let open = known.into_iter().flatten().filter(|point| point.position > self.ready.position);
         let replaced = open.filter_map(|point| self.missing(point));
         replaced.map(|point| point.position).chain(gap).min().unwrap_or_default()
     }
 
-    /// Whether the log up to `point` is held and known to be fixed. Only such a point counts in a
-    /// report.
+    /// Returns whether this replica holds the log up to `point` and knows it to be fixed. A report
+    /// counts only if it names such a point.
     #[must_use]
     pub fn proves(&self, point: LogPoint) -> bool {
         self.missing(point).is_none() && self.fixed_at(point.position) == Some(point.entry)
     }
 
-    /// Follows the chain down from `point` to a position, or to the first entry that is missing.
+    /// Follows the chain back from `point`, and stops at `position` or at the first entry that is
+    /// missing.
     fn descend(&self, mut point: LogPoint, position: u64) -> LogPoint {
         while point.position > position {
             let Some(link) = self.entries.get(&point.position).filter(|link| link.point == point)
@@ -218,6 +232,13 @@ impl Log {
         point
     }
 
+    /// Returns whether the committee is a triad. A triad tolerates crashes only, so it has no
+    /// prepare phase.
+    fn is_triad(&self) -> bool {
+        self.liars == 0
+    }
+
+    /// Returns the digest of the entry that the log holds at `position`, or of the cut's end.
     fn held_at(&self, position: u64) -> Option<Digest> {
         if position == self.cut.end.position {
             return Some(self.cut.end.entry);
@@ -225,10 +246,11 @@ impl Log {
         self.entries.get(&position).map(|link| link.point.entry)
     }
 
-    /// The entry known to be fixed at a position: no other one can become final there in this term.
+    /// Returns the entry known to be fixed at `position`. No other entry can become final there in
+    /// this term.
     fn fixed_at(&self, position: u64) -> Option<Digest> {
         // In a committee of three the sequencer's signature is enough.
-        if self.liars == 0 || position <= self.ready.position {
+        if self.is_triad() || position <= self.ready.position {
             return self.held_at(position);
         }
         let tops = [Some(self.last), self.fixed.as_ref().map(|certificate| certificate.point)];
@@ -236,24 +258,27 @@ impl Log {
         fixed.find(|point| point.position == position).map(|point| point.entry)
     }
 
+    /// Returns whether a different entry is known to be fixed at the position of `point`.
     fn contradicts(&self, point: LogPoint) -> bool {
         self.fixed_at(point.position).is_some_and(|fixed| fixed != point.entry)
     }
 
-    /// Whether entries and votes that a replica has signed at a position are taken in. Own ones
-    /// always are: after a restart they tell what must never be signed again.
+    /// Returns whether the log accepts entries and votes that `signer` has signed at `position`.
+    /// Our own are accepted however far ahead they are, because after a restart they tell us what
+    /// we must never sign again.
     fn is_open(&self, position: u64, signer: ReplicaIndex) -> bool {
         let fixed = self.fixed.as_ref().map_or(0, |certificate| certificate.point.position);
         let known = self.last.position.max(self.committed.position).max(fixed);
-        // In a committee of three a suspecting replica has to accept what the others have made
-        // final, though the proof of that may be lost.
-        let open = if self.liars == 0 { UNCUT_MAX } else { OPEN_MAX };
+        // A triad accepts entries further ahead. While this replica suspects the sequencer it does
+        // not vote, but the other two may keep making entries final. It must accept those entries
+        // even if the votes that prove them final have been lost.
+        let open = if self.is_triad() { UNCUT_MAX } else { OPEN_MAX };
         let highest =
             known.saturating_add(open).min(self.cut.end.position.saturating_add(UNCUT_MAX));
         position > self.cut.end.position && (position <= highest || signer == self.me)
     }
 
-    /// Takes in an entry, this replica's own included.
+    /// Adds an entry, which may be this replica's own.
     pub fn take(&mut self, link: Link) -> Taken {
         let LogPoint { position, entry } = link.point;
         let is_current = (link.term, link.sequencer) == (self.cut.term, self.cut.sequencer);
@@ -265,11 +290,11 @@ impl Log {
             self.entries.insert(position, link);
             self.finish(self.last);
         }
-        self.forked |= other.is_some() && self.liars == 0;
+        self.forked |= other.is_some() && self.is_triad();
         other.map_or(Taken::Held, Taken::Twice)
     }
 
-    /// The vote of the same replica, position and phase that came first.
+    /// Returns the first counted vote with the same voter, position and phase as `vote`.
     #[must_use]
     pub fn first_vote(&self, vote: &LogVote) -> Option<LogVote> {
         let (entry, signature) =
@@ -326,7 +351,8 @@ impl Log {
         Counted::Quorum(certificate)
     }
 
-    /// Takes in q votes at once, however far ahead: honest replicas are among them.
+    /// Records a quorum of votes. It is accepted however far ahead it is, because it includes
+    /// honest replicas.
     pub fn prove(&mut self, certificate: LogCertificate) {
         let point = certificate.point;
         if certificate.term != self.cut.term || point.position <= self.cut.end.position {
@@ -342,7 +368,7 @@ impl Log {
         }
     }
 
-    /// `point` is final, and so is all before it.
+    /// Marks `point` and all earlier entries as final.
     fn finish(&mut self, point: LogPoint) {
         if point.position > self.last.position {
             self.last = point;
@@ -353,8 +379,8 @@ impl Log {
         }
     }
 
-    /// The entry after which this replica may sign the next one, if it is the sequencer. It stores
-    /// that entry with its own vote.
+    /// Returns the entry that the next one must extend, if this replica is the sequencer and may
+    /// sign one now. The caller must store the new entry together with its own vote.
     #[must_use]
     pub fn next_entry(&self) -> Option<LogPoint> {
         let end = self.end();
@@ -363,8 +389,12 @@ impl Log {
         (self.is_sequencer() && has_room && self.may_sign()).then_some(end)
     }
 
-    /// The next vote that this replica may sign. Once stored it goes to [`Log::count`]. A commit
-    /// vote is stored together with [`Log::fixed`]: liars need not repeat the votes in it.
+    /// Returns the next vote that this replica may sign. The caller stores it and then passes it to
+    /// [`Log::count`].
+    ///
+    /// A commit vote must be stored together with [`Log::fixed`], the quorum of prepare votes that
+    /// justifies it. After a restart we might not get that quorum again, because its Byzantine
+    /// members need not resend their votes.
     #[must_use]
     pub fn next_vote(&self) -> Option<(Phase, LogPoint)> {
         if !self.may_sign() {
@@ -385,36 +415,41 @@ impl Log {
             .next()
     }
 
+    /// Returns whether this replica may sign entries and votes. It may not while it suspects the
+    /// sequencer (rule suspicion), nor after a fork.
     fn may_sign(&self) -> bool {
         (!self.suspects || planted(Bug::VoteWhileDoubting)) && !self.forked
     }
 
-    /// Commit votes are for fixed entries, in order.
+    /// Returns whether this replica may commit to an entry. It commits only to fixed entries, in
+    /// order (rule commit).
     fn may_commit(&self, link: &Link) -> bool {
         let is_next = link.previous().position == self.committed.position
             && self.missing(link.point).is_none();
-        let is_behind =
+        let covers_entry =
             |proof: &LogCertificate| self.descend(proof.point, link.point.position) == link.point;
-        (is_next || planted(Bug::VoteWithoutTheEntryBefore))
-            && (self.liars == 0 || self.fixed.as_ref().is_some_and(is_behind))
+        let is_fixed = || self.is_triad() || self.fixed.as_ref().is_some_and(covers_entry);
+        (is_next || planted(Bug::VoteWithoutTheEntryBefore)) && is_fixed()
     }
 
-    /// The entry before must be one that this replica has prepared, or a fixed one: it leaves a
-    /// chain only for a fixed entry.
+    /// Returns whether this replica may prepare an entry. The previous entry must be fixed or be
+    /// one that it has prepared, so it abandons a chain only for a fixed entry (rule prepare).
     fn may_prepare(&self, link: &Link) -> bool {
         let prepared = |position| {
             self.votes.get(&(position, Phase::Prepare, self.me)).map(|(entry, _)| *entry)
         };
         let LogPoint { position, entry } = link.previous();
-        let follows = prepared(position) == Some(entry) || self.fixed_at(position) == Some(entry);
-        let is_next = follows && self.missing(link.point).is_none()
+        let extends_our_chain =
+            prepared(position) == Some(entry) || self.fixed_at(position) == Some(entry);
+        let is_next = (extends_our_chain && self.missing(link.point).is_none())
             || planted(Bug::VoteWithoutTheEntryBefore);
-        self.liars > 0 && prepared(link.point.position).is_none() && is_next
+        let has_prepared = || prepared(link.point.position).is_some();
+        !self.is_triad() && !has_prepared() && is_next
     }
 
-    /// What a report of the open epoch says. With `suspects`, this replica signs nothing for the
-    /// log from now on until it has executed that epoch's cut, and all its later reports of the
-    /// epoch suspect the sequencer too.
+    /// Returns the log's part of our report for the next cut. If `suspects` is set, this replica
+    /// signs nothing for the log until it has executed that cut, and all its later reports for that
+    /// cut suspect the sequencer too.
     pub fn report(&mut self, suspects: bool) -> LogReport {
         self.suspects = suspects || (self.suspects && !planted(Bug::ForgetDoubtInNextView));
         let held = self.entries.values().next_back().map(|link| link.point);
@@ -426,15 +461,16 @@ impl Log {
         LogReport { log, doubt: self.suspects }
     }
 
-    /// After a restart: this replica has signed `report` in the open epoch.
+    /// Restores a suspicion after a restart. `report` is one that this replica has signed for the
+    /// next cut.
     pub fn resume(&mut self, report: &LogReport) {
         self.suspects |= report.doubt && !planted(Bug::ForgetDoubtAtRestart);
     }
 
-    /// A decided cut covers the log up to `end`: all of that is final.
+    /// Marks the log up to `end` as final, because a decided cut includes it.
     ///
     /// # Errors
-    /// An entry that is not held here.
+    /// The newest entry up to `end` that this replica lacks.
     pub fn cover(&mut self, end: LogPoint) -> Result<(), LogPoint> {
         self.forked |= self.contradicts(end);
         self.finish(end);
@@ -447,11 +483,11 @@ impl Log {
         Ok(())
     }
 
-    /// Goes on from a decided cut. It ends all suspicions.
+    /// Moves the log past a decided cut, which ends all suspicions.
     ///
     /// # Errors
-    /// An entry of the cut that is not held here: nothing is executed until it has been asked for
-    /// and taken in.
+    /// An entry of the cut that this replica lacks. The cut cannot be executed until that entry has
+    /// been fetched.
     pub fn execute(&mut self, cut: LogHead) -> Result<(), LogPoint> {
         self.cover(cut.end)?;
         if cut.term != self.cut.term {

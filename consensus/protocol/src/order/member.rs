@@ -1,10 +1,16 @@
-//! What a member does for the log: the sequencer makes entries, all vote and run what is final.
+//! A member's work on the log: the sequencer makes entries, and all members vote on them and run
+//! those that are final (protocol.md 9.2).
+//!
+//! An entry is *fixed* once no other can become final at its position: with the sequencer's
+//! signature in a triad, and with a quorum of prepare votes in a larger committee. A quorum of
+//! commit votes makes it *final*. A *term* is the tenure of one sequencer. The *budget* limits the
+//! fuel and bytes that entries may use.
 
 use super::backlog::waits_for_cut;
 use super::gateway::{UNSIGNED, is_member};
 use super::load::needs_cut;
 use super::log::{Counted, Link, OPEN_MAX, Taken, UNCUT_MAX};
-use super::pool::Waiting;
+use super::mempool::Waiting;
 use super::{Order, entry_row};
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};
@@ -24,13 +30,14 @@ use smt_types::message::{Message, NodeId};
 use smt_types::{Address, Bounded, CutValue, LogPoint};
 use std::sync::Arc;
 
-/// How far an entry's time may lie before the epoch of the newest cut, microseconds.
+/// How much older than the newest cut an entry's stamp may be, in addition to one epoch, in
+/// microseconds.
 const OLD_US: u64 = 30_000_000;
 
 impl Order {
-    /// Votes for what may be voted for and makes entries, until nothing is left to do. What is
-    /// final then goes to the executor.
-    pub(crate) fn go_on(&mut self, cx: &mut Cx<'_>) {
+    /// Does everything that has become possible: casts votes, makes entries, and hands final
+    /// entries to the executor. Then it arms the timers for whatever still waits.
+    pub(crate) fn advance(&mut self, cx: &mut Cx<'_>) {
         loop {
             while let Some(vote) = self.next_vote(cx) {
                 self.send_vote(cx, vote);
@@ -39,19 +46,16 @@ impl Order {
                 break;
             }
         }
-        self.run(cx);
-        self.watch(cx);
+        self.execute_final_entries(cx);
+        self.track_sequencer_delays(cx);
         if self.log.is_sequencer() {
-            self.arm(cx);
+            self.arm_next_entry_timer(cx);
         }
-        self.look(cx);
+        self.arm_waiting_check_timer(cx);
     }
 
-    // --- the
-    // sequencer --------------------------------------------------------------------------------------------
-
-    /// Puts tasks and ready operations into an entry, if it is this replica's turn and there is
-    /// room. Entry and own vote are one synced record.
+    /// Makes and broadcasts the next entry, if this replica is the sequencer and has both items and
+    /// room. The entry and our vote are synced as one record. Returns whether it made one.
     fn make_entry(&mut self, cx: &mut Cx<'_>) -> bool {
         if self.is_flushing || !cx.is_working() || self.is_far_ahead(cx) || needs_cut(cx) {
             return false;
@@ -80,7 +84,8 @@ impl Order {
             dense,
             salt: smt_types::Digest::ZERO,
         };
-        // The core has no randomness, but only this replica can compute its signature.
+        // The salt must be unpredictable. The core has no randomness, so derive it from a
+        // signature, which only this replica can compute.
         header.salt = hash(Domain::OperationSeed, &cx.id.signer.sign(&header.seed()).0);
         let signature = cx.id.signer.sign(&header.digest());
         let entry = Entry {
@@ -92,19 +97,21 @@ impl Order {
         cx.sync();
         let vote = self.next_vote(cx).map(Box::new);
         cx.broadcast(Message::Entry(Box::new(entry), vote));
-        if self.again.0 == 0 {
-            self.again = (cx.now.saturating_add(cx.wait_us(Wait::Resend)), 0);
+        if self.resend.0 == 0 {
+            self.resend = (cx.now.saturating_add(cx.wait_us(Wait::Resend)), 0);
         }
         true
     }
 
-    /// How much longer the next entry has to wait, microseconds.
+    /// Returns how much longer the next entry has to wait, in microseconds.
     fn entry_wait_us(&self, cx: &Cx<'_>) -> u64 {
         let (params, end, last) =
             (&cx.id.params, self.log.end().position, self.log.last_final().position);
         let for_answers = if end > last && cx.round_trip().is_far() {
-            // Only `OPEN_MAX` may be open, each for one and a half round trips. In a burst, they
-            // would make all later operations wait that long.
+            // If the replicas are far apart, space the entries evenly. At most `OPEN_MAX` entries
+            // may be awaiting votes, and each waits for one and a half round trips. If they were
+            // all sent in a burst, no further entry could be made for that long, and later
+            // operations would have to wait.
             cx.round_trip().as_us().saturating_mul(3) / (2 * OPEN_MAX)
         } else {
             let open = self.entries.range(last.saturating_add(1)..);
@@ -115,18 +122,19 @@ impl Order {
         for_answers.max(for_room).saturating_sub(cx.now.abs_diff(self.pace.entry_at))
     }
 
-    /// Entries that are not final for a while are sent again, the same bytes.
+    /// Retransmits the sequencer's entries that have not become final in time, with exponential
+    /// backoff.
     pub(super) fn send_open_entries(&mut self, cx: &mut Cx<'_>) {
         let last = self.log.last_final().position;
         if !self.log.is_sequencer() || self.log.end().position <= last {
-            self.again = (0, 0);
+            self.resend = (0, 0);
             return;
         }
-        let (due, tries) = self.again;
+        let (due, tries) = self.resend;
         if cx.now < due || !cx.is_working() {
             return;
         }
-        self.again = (
+        self.resend = (
             cx.now.saturating_add(cx.round_trip().backed_off_us(Wait::Resend, tries)),
             tries.saturating_add(1),
         );
@@ -142,10 +150,8 @@ impl Order {
         }
     }
 
-    // ---
-    // voters ---------------------------------------------------------------------------------------------------
-
-    /// Takes an entry in, and stores it. Returns whether it is held now.
+    /// Adds an entry to the log and the store, and records evidence if it conflicts with another.
+    /// Returns whether the log now holds it.
     fn hold(&mut self, cx: &mut Cx<'_>, entry: &Entry) -> bool {
         let link = Link::of(&entry.signed.header);
         let taken = self.log.take(link);
@@ -158,15 +164,16 @@ impl Order {
         }
         let is_held = taken != Taken::Ignored && self.log.holds(link.point);
         if is_held {
-            // Whoever votes for a cut that names it syncs this row with the vote.
+            // This write is not synced here. If this replica votes for a cut that names the entry,
+            // it is synced with that vote.
             cx.write(entry_row(entry));
             self.entries.insert(link.point.position, Arc::new(entry.clone()));
         }
         is_held
     }
 
-    /// An entry from the sequencer, or from somebody who was asked. `first`: the sequencer's own
-    /// vote.
+    /// Handles an entry from the sequencer, or from a peer that we requested it from. `first` is
+    /// the sequencer's own vote. `wanted` tells which entries the cut in progress needs.
     pub(crate) fn on_entry(
         &mut self,
         cx: &mut Cx<'_>,
@@ -177,9 +184,10 @@ impl Order {
     ) {
         let header = &entry.signed.header;
         let point = Link::of(header).point;
-        if self.log.holds(point) || point.position <= self.log.cut().end.position {
+        let is_known = self.log.holds(point) || point.position <= self.log.cut().end.position;
+        if is_known {
             cx.ignore(Ignored::Known);
-            // The sequencer still waits for this vote.
+            // A duplicate from the sequencer means that our vote was lost, so resend it.
             if from.replica == header.sequencer {
                 for vote in self.stored_votes(cx, point) {
                     cx.send(from, Message::LogVote(Box::new(vote)));
@@ -190,23 +198,24 @@ impl Order {
                 header.term == self.log.cut().term && point.position > self.log.cut().end.position;
             if header.sequencer == cx.me().replica && is_open {
                 cx.lost_record("an entry of the log");
-                // This replica no longer votes, but it still has to execute a cut that holds the
-                // entry.
+                // This replica no longer votes, but it still needs the entry if a cut includes it.
                 if point.position > wanted.last {
                     return;
                 }
             }
-            // What a quorum has voted for is needed, whatever its stamp says.
+            // Accept an entry that a quorum has voted for, however far ahead its stamp is.
             let fixed = self.log.fixed().map_or(0, |fixed| fixed.point.position);
-            let is_needed = point.position <= self.log.last_final().position.max(fixed)
-                || (wanted.at_any_time && point.position <= wanted.last);
+            let has_quorum = point.position <= self.log.last_final().position.max(fixed);
+            let is_named_by_cut = point.position <= wanted.last;
+            let ignores_stamp = has_quorum || (wanted.at_any_time && is_named_by_cut);
             let stamp = Stamp::new(header.lamport, header.dense);
-            if !is_needed && cx.clocks.check(cx.now, Limit::Vote, stamp).is_none() {
+            if !ignores_stamp && cx.clocks.check(cx.now, Limit::Vote, stamp).is_none() {
                 cx.ignore(Ignored::ClockAhead);
                 return;
             }
             cx.clocks.merge_within(cx.now, Limit::Merge, stamp);
-            if (point.position > wanted.last && self.is_full(cx)) || !self.hold(cx, &entry) {
+            let has_room = is_named_by_cut || !self.is_full(cx);
+            if !has_room || !self.hold(cx, &entry) {
                 cx.ignore(if is_open { Ignored::Full } else { Ignored::Decided });
                 return;
             }
@@ -214,21 +223,15 @@ impl Order {
         if let Some(first) = first {
             self.count(cx, first);
         }
-        self.go_on(cx);
+        self.advance(cx);
     }
 
-    /// Signs the next vote that this replica may give, and stores it.
+    /// Signs, stores and counts the next vote that this replica may cast. Returns it for the caller
+    /// to send.
     fn next_vote(&mut self, cx: &mut Cx<'_>) -> Option<LogVote> {
         let (phase, point) =
             self.log.next_vote().filter(|_| cx.is_working() && !self.is_far_behind(cx))?;
-        let is_unfit = |entry: &Entry| {
-            is_old(cx, entry) || needs_cut(cx) || self.overdraws(cx, point.position)
-        };
-        let waits = |entry: &Arc<Entry>| {
-            waits_for_cut(cx, entry) || (phase == Phase::Prepare && is_unfit(entry))
-        };
-        if !self.is_stamped(point.position) || self.entries.get(&point.position).is_some_and(waits)
-        {
+        if !self.may_vote_on(cx, phase, point.position) {
             return None;
         }
         let (committee, term, replica) =
@@ -250,9 +253,25 @@ impl Order {
         Some(vote)
     }
 
-    /// Whether the entries up to a position overdraw the byte bucket too far. Items are stored even
-    /// if the buckets keep them from running, so only votes can stop a lying sequencer from filling
-    /// the disks (rule overdraft).
+    /// Returns whether the stamp and the items of the entry at `position` allow a vote in `phase`
+    /// now. The log has already checked the entry's place in the chain.
+    fn may_vote_on(&self, cx: &Cx<'_>, phase: Phase, position: u64) -> bool {
+        if !self.is_stamped(position) {
+            return false;
+        }
+        let Some(entry) = self.entries.get(&position) else { return true };
+        if waits_for_cut(cx, entry) {
+            return false;
+        }
+        match phase {
+            Phase::Prepare => !is_old(cx, entry) && !needs_cut(cx) && !self.overdraws(cx, position),
+            Phase::Commit => true,
+        }
+    }
+
+    /// Returns whether the entries up to `position` overdraw the budget of bytes by too much (rule
+    /// overdraft). An entry's items are stored even if the budget keeps them from running. So the
+    /// only way to stop a Byzantine sequencer from filling the disks is to withhold our votes.
     fn overdraws(&self, cx: &Cx<'_>, position: u64) -> bool {
         let entries = self
             .entries
@@ -261,22 +280,23 @@ impl Order {
         cx.ledger.budget().is_overdrawn_by(entries.map(|(_, entry)| &**entry), &cx.ledger.budgets())
     }
 
-    /// Stores the newest quorum of prepare votes. Every vote that rests on it does so, since liars
-    /// need not repeat theirs after a restart.
+    /// Stores the newest quorum of prepare votes. It must be stored with every vote that relies on
+    /// it, because Byzantine replicas might not resend their prepares after we restart.
     pub(crate) fn store_proof(&self, cx: &mut Cx<'_>) {
         if let Some(fixed) = self.log.fixed() {
             cx.write(stored::put(Column::LogVote, Vec::new(), fixed));
         }
     }
 
-    /// Stamps ascend along the log. A sequencer that breaks this gets no votes.
+    /// Returns whether the entry at `position` is stamped above its predecessor. An entry that is
+    /// not gets no votes.
     fn is_stamped(&self, position: u64) -> bool {
         let before = position.checked_sub(1).and_then(|before| self.stamp_at(before));
         before.zip(self.stamp_at(position)).is_none_or(|(before, after)| after.is_above(before))
     }
 
-    /// Where one more vote is a quorum, only the sequencer needs it: each voter has the sequencer's
-    /// with the entry.
+    /// Sends our vote to the replicas that need it. In a triad only the sequencer does, because
+    /// each voter gets the sequencer's vote with the entry, and two votes are a quorum.
     fn send_vote(&self, cx: &mut Cx<'_>, vote: LogVote) {
         let sequencer = self.log.cut().sequencer;
         if !cx.id.is_pair_enough() {
@@ -286,13 +306,13 @@ impl Order {
         }
     }
 
-    /// This replica's votes for an entry, the later phase first.
+    /// Returns our stored votes for an entry, the commit vote first.
     fn stored_votes(&self, cx: &Cx<'_>, point: LogPoint) -> Vec<LogVote> {
         let votes = stored::log_votes(cx.reader, self.log.cut().term, point.position);
         votes.into_iter().rev().filter(|vote| vote.point == point).collect()
     }
 
-    /// Another member's vote.
+    /// Handles a log vote from a peer.
     pub(crate) fn on_vote(&mut self, cx: &mut Cx<'_>, vote: LogVote) {
         if vote.replica == cx.me().replica {
             cx.ignore(Ignored::Own);
@@ -300,11 +320,11 @@ impl Order {
             return;
         }
         self.count(cx, vote);
-        self.go_on(cx);
+        self.advance(cx);
     }
 
-    /// A vote with our signature that somebody else holds: the store must have it, unless a cut has
-    /// passed it.
+    /// Checks a log vote of ours that a peer has sent back. If the store lacks it and no cut has
+    /// made it obsolete, the store has lost data, and this replica stops voting for good.
     pub(crate) fn check_own_vote(&self, cx: &mut Cx<'_>, vote: &LogVote) {
         let cut = self.log.cut();
         let is_passed = vote.term < cut.term || vote.point.position <= cut.end.position;
@@ -314,7 +334,8 @@ impl Order {
         }
     }
 
-    /// The same for an entry's header.
+    /// Checks an entry header of ours that a peer has sent back. If the log lacks it and no cut has
+    /// made it obsolete, the store has lost data, and this replica stops voting for good.
     pub(crate) fn check_own_entry(&self, cx: &mut Cx<'_>, signed: &SignedEntryHeader) {
         let (cut, point) = (self.log.cut(), Link::of(&signed.header).point);
         let is_passed = signed.header.term < cut.term || point.position <= cut.end.position;
@@ -323,6 +344,7 @@ impl Order {
         }
     }
 
+    /// Counts a log vote, which may be our own, and records evidence of a double vote.
     fn count(&mut self, cx: &mut Cx<'_>, vote: LogVote) {
         let newest = self.seen.entry(vote.replica).or_insert(vote);
         if (vote.term, vote.point.position) >= (newest.term, newest.point.position) {
@@ -342,6 +364,7 @@ impl Order {
         }
     }
 
+    /// Keeps `certificate` for peers that request the log, if it is the newest commit quorum.
     fn note_certificate(&mut self, certificate: LogCertificate) {
         let known = self.newest.as_ref().map(|known| (known.term, known.point.position));
         if certificate.phase == Phase::Commit
@@ -351,7 +374,7 @@ impl Order {
         }
     }
 
-    /// A quorum of votes, from a member that was asked.
+    /// Handles a quorum of log votes that a peer has sent in answer to our request.
     pub(crate) fn on_certificate(&mut self, cx: &mut Cx<'_>, certificate: LogCertificate) {
         let before = (self.log.last_final(), self.log.fixed().map(|fixed| fixed.point));
         self.log.prove(certificate.clone());
@@ -359,14 +382,12 @@ impl Order {
             cx.ignore(Ignored::Known);
         }
         self.note_certificate(certificate);
-        self.go_on(cx);
+        self.advance(cx);
     }
 
-    // ---
-    // running --------------------------------------------------------------------------------------------------
-
-    /// The executor has run entries: their clients are answered. Results may be stale, because a
-    /// job can outlive the state that it was made from.
+    /// Handles the executor's results: updates the objects, answers the clients and charges the
+    /// shares. Stale results are ignored. They occur because a job can outlive the state that it
+    /// was made from.
     pub(crate) fn on_results(&mut self, cx: &mut Cx<'_>, results: Results) {
         let Results { id, entries, mut writes, objects } = results;
         if self.backlog.job.take_if(|job| *job == id).is_none() {
@@ -379,9 +400,10 @@ impl Order {
             self.answer_clients(cx, &entry, ran);
             self.charge(cx, &entry, &used);
         }
-        self.go_on(cx);
+        self.advance(cx);
     }
 
+    /// Answers the clients whose operations `entry` has run, and removes those from the mempool.
     fn answer_clients(&mut self, cx: &mut Cx<'_>, entry: &Entry, ran: Vec<Ran>) {
         let mut ran = ran.into_iter().peekable();
         for (ordinal, item) in entry.numbered() {
@@ -389,13 +411,14 @@ impl Order {
             let Some(operation) = item.signed().map(|signed| &signed.operation) else { continue };
             let key = operation.lane_id();
             let Some(Ran { id, outcome, .. }) = ran else {
-                // A confirmation has no outcome. Other operations without one wait for another
-                // entry.
+                // This operation has no outcome. That is normal for a confirmation, the empty
+                // operation that a committee member signs for a confirmed read, so its clients are
+                // answered. Any other operation has not run, and waits for another entry.
                 if !is_member(cx, &operation.caller) && operation.object != Address::default() {
-                    self.pool.update(cx.now, &key, cx.ledger.lane(&key));
-                    self.pool.unlist(&key, operation.seq);
+                    self.mempool.update(cx.now, &key, cx.ledger.lane(&key));
+                    self.mempool.unlist(&key, operation.seq);
                 } else if let Some(Waiting { tokens, id, .. }) =
-                    self.pool.remove(&key, operation.seq)
+                    self.mempool.remove(&key, operation.seq)
                 {
                     let done = Done { id, ordinal, outcome: Ok(Vec::new()) };
                     tokens
@@ -405,7 +428,9 @@ impl Order {
                 continue;
             };
             let next = operation.seq.next().unwrap_or(operation.seq);
-            for waiting in self.pool.passed(cx.now, &key, operation.seq, cx.ledger.lane(&key)) {
+            for waiting in
+                self.mempool.remove_up_to(cx.now, &key, operation.seq, cx.ledger.lane(&key))
+            {
                 let done = if waiting.id == id {
                     Ok(Done { id, ordinal, outcome: outcome.clone() })
                 } else {
@@ -419,25 +444,23 @@ impl Order {
         }
     }
 
-    // ---
-    // cuts -----------------------------------------------------------------------------------------------------
-
-    /// A cut is decided. Whether all entries up to the end of its log are here and have run.
+    /// Marks the log as final up to the end of a decided cut, and runs or requests its entries.
+    /// Returns whether they have all run.
     pub(crate) fn cover(&mut self, cx: &mut Cx<'_>, value: &CutValue) -> bool {
         let is_here = self.log.cover(value.log.end).is_ok();
         if is_here {
-            self.run(cx);
+            self.execute_final_entries(cx);
         } else {
             cx.ask_soon();
         }
         is_here && cx.ledger.ran() >= value.log.end.position
     }
 
-    /// A cut has been executed: another sequencer may go on. What the old one had not finished
-    /// waits again.
+    /// Moves the log past an executed cut. If the cut has appointed a new sequencer, the operations
+    /// in the old one's unfinished entries return to the mempool.
     pub(crate) fn execute(&mut self, cx: &mut Cx<'_>, value: &CutValue) {
         let (before, after) = (*self.log.cut(), value.log);
-        // All of it is here: the cut could not have been executed otherwise.
+        // This cannot fail, because the cut could not have been executed without all its entries.
         if self.log.execute(after).is_err() {
             return;
         }
@@ -452,9 +475,9 @@ impl Order {
         }
         self.entries.clear();
         self.appointed_at = cx.now;
-        self.again = (0, 0);
+        self.resend = (0, 0);
         self.newest = None;
-        self.pool.unlist_all();
+        self.mempool.unlist_all();
         self.delays.restart();
         let old = cx.id.peer(before.sequencer);
         while let Some((_, entry)) = open.pop_first() {
@@ -472,8 +495,9 @@ impl Order {
     }
 }
 
-/// Whether an entry is stamped long before the newest cut. A lying sequencer must not keep
-/// deadlines from passing (rule recent).
+/// Returns whether an entry is stamped long before the newest cut. Such an entry gets no prepare
+/// vote (rule recent). Programs take the time from the entries' stamps, so a Byzantine sequencer
+/// could otherwise use old stamps to keep deadlines from passing.
 fn is_old(cx: &Cx<'_>, entry: &Entry) -> bool {
     cx.clocks.cut_us().saturating_sub(entry.signed.header.dense.time_us)
         > OLD_US.saturating_add(cx.id.params.epoch_us)

@@ -1,12 +1,20 @@
 //! How the sequencer chooses the items of its next entry (protocol.md 9.8).
 //!
-//! It takes one item at a time from the share with the lowest rank, until the buckets no longer
-//! cover the next. What an item costs is known only when it has run, so the sequencer plans with
-//! each share's estimate, also for the entries that are still on their way.
+//! Items are operations and *tasks* (deliveries, scheduled calls and upgrade steps). Each belongs
+//! to a *share*, the party that pays for it, and a *line* is one share's items of one kind. An item
+//! is *listed* once it is in an entry. Costs are measured as the time that the budget needs to
+//! regain them.
+//!
+//! Each share has a *rank*, which grows with the budget that it has used recently (`shares.rs`).
+//! The sequencer takes one item at a time from the share with the lowest rank, until the budget
+//! does not cover the next item.
+//!
+//! An item's cost is known only after it has run. So the sequencer plans with an estimate for each
+//! share, both for the new entry and for earlier entries that have not run yet.
 
 use super::Order;
 use super::load::{HEADROOM_NS, TASKS_MAX, entry_time, is_paid, line_of};
-use super::pool::load;
+use super::mempool::load;
 use super::shares::{Line, QUANTUM_NS, Work};
 use crate::budget::{Cost, ENTRY_FUEL, Share};
 use crate::context::{Cx, Timer};
@@ -14,29 +22,32 @@ use smt_types::log::{Item, MAX_ENTRY_ITEMS};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
-/// Bytes of an entry's items, about.
+/// The approximate limit on the bytes of an entry's items.
 const ITEMS_BYTES: u64 = 1 << 20;
 
-/// Most of the budget that is listed and has not run, in nanoseconds. Whatever comes next has to
-/// wait for that.
+/// The limit on the estimated cost of all items that are listed but have not run, in nanoseconds.
+/// It is limited because any later item has to wait for them.
 const LISTED_NS: u64 = 250_000_000;
 
-/// An expensive item is listed only behind less than this and a round trip. Where machines are
-/// slower than the budget, a cheap item that comes later then waits for one expensive item, and not
-/// for a queue of them.
+/// An expensive item is listed only if the items ahead of it cost less than this plus a round trip,
+/// in nanoseconds.
+///
+/// On a machine that runs items more slowly than the budget allows, expensive items would otherwise
+/// queue up. With this limit, a cheap item that arrives later waits for only one of them.
 const BEFORE_EXPENSIVE_NS: u64 = 50_000_000;
 
 /// The least estimate for a share that has not run anything yet.
 const UNKNOWN: Cost = Cost { fuel: 1_000_000, bytes: 4 << 10 };
 
-/// Most tasks of one object in an entry.
+/// The most tasks of one object in an entry.
 const OBJECT_TASKS: usize = 64;
 
-/// Least time between two entries that no new operation has asked for, microseconds. An entry costs
-/// a sync whatever its size.
+/// The least time between two entries that no new operation has triggered, in microseconds. Each
+/// entry costs a sync, however small it is.
 const PAUSE_US: u64 = 20_000;
 
-/// Longest timer, microseconds. Timers cannot be cancelled, and scheduled calls can.
+/// The longest that the sequencer sleeps until the next task, in microseconds. It is bounded
+/// because a scheduled call can be cancelled, but its timer cannot.
 const SLEEP_US: u64 = 1_000_000;
 
 /// What is left of a pause that began at `at`.
@@ -47,20 +58,20 @@ fn pause(now: u64, at: u64) -> u64 {
 /// A line of tasks, from which the sequencer takes items.
 struct Tasks {
     first: Item,
-    /// The items that are left, the last one first. They are read when the line gets its first
-    /// turn.
+    /// The remaining items, in reverse order. They are read from the ledger when the line gets its
+    /// first turn.
     left: Option<Vec<Item>>,
 }
 
-/// A share's claim to the next item. The smallest goes first.
+/// A share's place in the queue for the next item. The smallest `Turn` goes first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Turn {
     rank: u64,
-    /// How much it asks for, for its weight. Nothing else tells unknown shares apart, and after a
-    /// restart all are unknown.
+    /// How many items the share has waiting, relative to its weight. This breaks ties between
+    /// shares without a history, which after a restart is all of them.
     demand: u64,
     share: Share,
-    /// The kind of its last item.
+    /// The kind of the share's last item.
     last: Work,
 }
 
@@ -69,7 +80,7 @@ impl Order {
     pub(super) fn select(&mut self, cx: &Cx<'_>) -> Vec<Item> {
         let is_paused = pause(cx.now, self.pace.tasks_at) > 0;
         let is_held = self.pace.held_at.is_some_and(|at| pause(cx.now, at) > 0);
-        if is_held || (is_paused && self.pool.shares().next().is_none()) {
+        if is_held || (is_paused && self.mempool.shares().next().is_none()) {
             return Vec::new();
         }
         self.pace.held_at = None;
@@ -84,6 +95,7 @@ impl Order {
         items
     }
 
+    /// Takes items from the shares in order of rank, until the entry is full or the budget is low.
     fn fill(&mut self, cx: &Cx<'_>) -> Vec<Item> {
         let (budgets, time_us) = (cx.ledger.budgets(), entry_time(cx));
         let (listed, lines) = self.listed(cx);
@@ -92,7 +104,8 @@ impl Order {
             .saturating_add(Cost { fuel: ENTRY_FUEL, bytes: 0 }.time_ns(&budgets))
             .min(LISTED_NS);
         let level_ns = cx.ledger.budget().at(time_us).level_ns();
-        // The ledger names the same tasks until their entry has run.
+        // Skip lines that are in an entry already, because the ledger keeps returning the same
+        // tasks until that entry has run.
         let due = cx.ledger.tasks(time_us, TASKS_MAX).into_iter();
         let due = due.map(|task| (line_of(cx, &task.item), Tasks { first: task.item, left: None }));
         let mut tasks: BTreeMap<Line, Tasks> =
@@ -109,7 +122,7 @@ impl Order {
                 break;
             }
             let has_item = |work: &Work| match work {
-                Work::Operations => self.pool.has_paid(
+                Work::Operations => self.mempool.has_paid(
                     &share,
                     (cx.now, time_us),
                     |lane| cx.ledger.lane(lane),
@@ -122,15 +135,16 @@ impl Order {
             if estimate_ns >= QUANTUM_NS && listed_ns >= short_ns {
                 break;
             }
-            // An expensive item leaves as much as it takes, so a cheap one that comes meanwhile
-            // never finds the buckets empty.
+            // Require the budget to hold twice the item's estimate, so that an expensive item
+            // leaves as much in the budget as it takes out. A cheap item that arrives meanwhile
+            // then never finds the budget empty.
             let needed_ns = estimate_ns.saturating_mul(2).min(HEADROOM_NS);
             if level_ns < listed_ns.saturating_add(needed_ns) {
                 self.pace.held_at = Some(cx.now);
                 break;
             }
             let item = match work {
-                Work::Operations => self.pool.take(&share).map(Item::Operation),
+                Work::Operations => self.mempool.list_next(&share).map(Item::Operation),
                 Work::Queue | Work::Upgrade => take_task(cx, &mut tasks, (share, work), time_us),
             };
             let cost_ns = item.as_ref().map_or(0, |item| self.expected_ns(cx, &share, item));
@@ -148,8 +162,8 @@ impl Order {
         items
     }
 
-    /// The first turn of each share. It asks for an item for each waiting lane, and for a whole
-    /// entry's worth if it has tasks.
+    /// Returns the first turn of each share. A share's demand is one item for each waiting lane,
+    /// and a whole entry's worth for each line of tasks.
     fn turns(
         &self,
         cx: &Cx<'_>,
@@ -157,7 +171,7 @@ impl Order {
         listed: &BTreeMap<Share, u64>,
     ) -> BinaryHeap<Reverse<Turn>> {
         let mut asked: BTreeMap<Share, usize> =
-            self.pool.shares().map(|share| (share, self.pool.lanes_of(&share))).collect();
+            self.mempool.shares().map(|share| (share, self.mempool.lanes_of(&share))).collect();
         for (share, _) in tasks.keys() {
             let items = asked.entry(*share).or_default();
             *items = items.saturating_add(OBJECT_TASKS);
@@ -171,7 +185,8 @@ impl Order {
         asked.into_iter().map(turn).map(Reverse).collect()
     }
 
-    /// What the entries that have not run will cost each share, and the lines that they take from.
+    /// Returns the expected cost per share of the entries that have not run, and the lines that
+    /// their items come from.
     fn listed(&self, cx: &Cx<'_>) -> (BTreeMap<Share, u64>, BTreeSet<Line>) {
         let (mut costs, mut lines) = (BTreeMap::<Share, u64>::new(), BTreeSet::new());
         for item in self
@@ -195,9 +210,10 @@ impl Order {
         self.estimate_ns(cx, share).max(Cost::of_listing(item).time_ns(&cx.ledger.budgets()))
     }
 
-    /// Wakes the sequencer when the buckets may have filled, or for the next task. What it could
-    /// list now waits for votes, for the executor or for a cut, and those wake it.
-    pub(super) fn arm(&mut self, cx: &mut Cx<'_>) {
+    /// Arms the sequencer's timer for when the budget may have refilled or the next task is due.
+    /// Items that are ready now need no timer: they are waiting for votes, for the executor or for
+    /// a cut, and each of those wakes the sequencer.
+    pub(super) fn arm_next_entry_timer(&mut self, cx: &mut Cx<'_>) {
         let for_task = || {
             let time_us = cx.ledger.tasks(u64::MAX, 1).iter().map(|task| task.time_us).min()?;
             let early = if time_us <= entry_time(cx) { 0 } else { time_us.saturating_sub(cx.now) };
@@ -214,7 +230,7 @@ impl Order {
     }
 }
 
-/// The next task of a line. The line is removed with its last.
+/// Takes the next task of a line, and removes the line once it is empty.
 fn take_task(
     cx: &Cx<'_>,
     tasks: &mut BTreeMap<Line, Tasks>,

@@ -1,43 +1,54 @@
-//! Fair shares of a shard's budget: deficit round robin, by what items have really used
-//! (protocol.md 9.8).
+//! Divides a shard's budget fairly among *shares*, the parties that pay for work (protocol.md 9.8).
 //!
-//! This is policy and no part of the state. Every member keeps the same accounts: the sequencer to
-//! choose items, the others to watch it.
+//! This is a policy and not part of the replicated state. Every member keeps the same accounts: the
+//! sequencer to choose items, and the others to check on the sequencer. Budget is measured as the
+//! time that it takes to refill.
 //!
-//! What a share's items use becomes its *debt*. The same amount is forgiven to all shares that
-//! contend for the budget, by their weights. The share with the least debt goes next. Two things
-//! differ from the original (Shreedhar and Varghese, SIGCOMM 1995), and both keep light users from
-//! waiting for a whole round of heavy ones:
+//! # Debts and ranks
 //!
-//! - A quarter is forgiven only to shares that are deep in debt, and only when one of them had to
-//!   be served. So debts grow until all shares that use what they can get are deep in debt, and no
-//!   further.
-//! - A share's rank includes what its next item will probably cost. So among shares without debt
-//!   the cheapest goes first.
+//! The method is deficit round robin (Shreedhar and Varghese, SIGCOMM 1995), based on what the
+//! log's items have really used. What a share's items use is added to its *debt*. The same total is
+//! then *forgiven*: it is subtracted from the debts of all shares that contend for the budget, in
+//! proportion to their weights. A share's *rank* is mostly its debt, and the share with the lowest
+//! rank goes next.
 //!
-//! A rank trusts a share's past, and whoever has money can bring ever new payers that are cheap at
-//! first. So a share that has waited for many such surprises becomes *overdue*, and each further
-//! surprise *promotes* one overdue share to just before the rank that was abused. Shares with a
-//! better rank are not held up by that, unless they surprise too.
+//! Two things differ from the original. Both keep light users from waiting for a whole round of
+//! heavy ones:
+//!
+//! - A quarter of the total is forgiven only to shares that are deep in debt, and only when one of
+//!   them had to be served. So debts keep growing until every share that takes all it can get is
+//!   deep in debt. Then they stop growing.
+//! - A share's rank includes the expected cost of its next item. So among shares without debt, the
+//!   cheapest goes first.
+//!
+//! # Surprises and promotions
+//!
+//! Expected costs come from a share's past. An attacker with money can abuse that by bringing ever
+//! new payers, whose items are cheap at first and then expensive. The amount by which an item
+//! exceeds its estimate is a *surprise*.
+//!
+//! A share that has waited through many surprises becomes *overdue*. Each further surprise then
+//! *promotes* one overdue share: it is ranked just ahead of the rank that the surprising share had.
+//! Shares with a better rank are not held up, unless they cause surprises too.
 
 use crate::budget::{Share, scale};
 use smt_types::Address;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Most that the cost of the next item adds to a rank, in nanoseconds of the budget. A share whose
-/// items are expensive still gets its turn.
+/// The *quantum*: the most that the cost of a share's next item adds to its rank, in nanoseconds of
+/// the budget. The cap ensures that a share with expensive items still gets its turn.
 pub(super) const QUANTUM_NS: u64 = 10_000_000;
 
-/// What it adds for a share that has not run anything yet.
+/// The assumed cost of the next item in the rank of a share that has not run anything yet.
 const NEWCOMER_NS: u64 = QUANTUM_NS / 2;
 
-/// A debt above this is deep.
+/// A share whose debt exceeds this is deep in debt.
 const DEEP_NS: u64 = 2 * QUANTUM_NS;
 
-/// A share is overdue when others have used so much more than expected while it waited.
+/// A share is overdue once other shares have exceeded their estimates by this much while it waited.
 const OVERDUE_NS: u64 = 500_000_000;
 
-/// Shares whose estimates are remembered at least.
+/// The least number of shares whose estimates are remembered.
 const KNOWN_MAX: usize = 16_384;
 
 /// The kinds of items. Within a share they take turns.
@@ -51,7 +62,7 @@ pub(super) enum Work {
 }
 
 impl Work {
-    /// All kinds, beginning with the one after this.
+    /// Returns all kinds in the order of their turns, starting with the one after `self`.
     pub(super) fn following(self) -> [Work; 3] {
         match self {
             Work::Operations => [Work::Queue, Work::Upgrade, Work::Operations],
@@ -72,39 +83,42 @@ pub(super) struct Charge {
     pub(super) has_run: bool,
 }
 
-/// What a share's last items have shown.
+/// What a share's recent items have revealed about its costs.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Known {
-    /// What the next one will cost. It rises at once and falls slowly.
+    /// The expected cost of the share's next item. It rises at once and falls slowly.
     estimate_ns: u64,
-    /// What its rank adds for being new. Each item halves it. Otherwise many objects could each
-    /// make one cheap call, and then all go first with an expensive one.
-    doubt_ns: u64,
+    /// A penalty on the rank of a new share, which each of its items halves. Without it, many
+    /// objects could each make one cheap call, and then all go first with an expensive one.
+    newcomer_penalty_ns: u64,
     pub(super) last: Work,
 }
 
 impl Known {
-    /// Whether it has run only one item. That is often the call that starts the real work.
+    /// Returns whether the share has run at most one item. That item says little, because it is
+    /// often just the call that starts the real work.
     fn is_new(&self) -> bool {
-        self.doubt_ns >= NEWCOMER_NS / 2
+        self.newcomer_penalty_ns >= NEWCOMER_NS / 2
     }
 }
 
 /// The accounts of all shares.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Shares {
-    /// Debt and weight of those that are in debt.
+    /// The debt and the weight of each share that is in debt.
     debts: BTreeMap<Share, (u64, u64)>,
-    /// Two generations: when the first is full, it replaces the second.
+    /// The estimates of the shares, in two generations. When the first is full, it replaces the
+    /// second.
     known: [BTreeMap<Share, Known>; 2],
     /// What the items of new shares have cost lately.
     new_ns: u64,
-    /// For those that wait and owe at most a quantum: what others have used beyond their estimates
-    /// meanwhile, and the weight.
+    /// For each waiting share that owes at most a quantum: by how much other shares have exceeded
+    /// their estimates during its wait, and its weight.
     overtaken: BTreeMap<Share, (u64, u64)>,
     /// An overdue share, and the rank that it has until it is served.
     promoted: Option<(Share, u64)>,
-    /// Surprises that have not added up to a quantum yet. Then they earn a promotion.
+    /// The sum of the surprises since the last promotion. When it reaches a quantum, it triggers
+    /// the next one.
     small_surprises_ns: u64,
 }
 
@@ -117,8 +131,9 @@ impl Shares {
         self.known.iter().find_map(|known| known.get(share)).copied()
     }
 
-    /// What a share's next item will probably cost. A new share is also judged by the other new
-    /// ones, and `unknown_ns` stands in for its first item.
+    /// Returns the expected cost of a share's next item. For a new share, that is at least what
+    /// other new shares' items have cost lately. `unknown_ns` is the estimate for a share that has
+    /// run nothing.
     pub(super) fn estimate_ns(&self, share: &Share, unknown_ns: u64) -> u64 {
         match self.known(share) {
             Some(known) if !known.is_new() => known.estimate_ns,
@@ -126,7 +141,8 @@ impl Shares {
         }
     }
 
-    /// The overdue share that has lost most by waiting.
+    /// Returns the overdue share that should be promoted next. That is the share with the highest
+    /// product of its weight and the surprises that it has waited through.
     fn most_overdue(&self) -> Option<Share> {
         let overdue = self.overtaken.iter().filter(|(_, (time_ns, _))| *time_ns >= OVERDUE_NS);
         overdue
@@ -134,12 +150,12 @@ impl Shares {
             .map(|(share, _)| *share)
     }
 
-    /// The lowest rank goes first. Newcomers and deliveries come after what is known to be cheap,
-    /// and before what is known to be expensive.
+    /// Returns a share's rank, where the lowest goes first. New shares and deliveries rank after
+    /// shares that are known to be cheap, and before those that are known to be expensive.
     pub(super) fn rank(&self, share: &Share) -> u64 {
         let known = self.known(share).filter(|_| *share != Share::Deliveries);
         let next_ns = known.map_or(NEWCOMER_NS, |known| {
-            known.estimate_ns.saturating_add(known.doubt_ns).min(QUANTUM_NS)
+            known.estimate_ns.saturating_add(known.newcomer_penalty_ns).min(QUANTUM_NS)
         });
         let own = self.debt_ns(share).saturating_add(next_ns);
         self.promoted
@@ -147,8 +163,8 @@ impl Shares {
             .map_or(own, |(_, rank)| rank.min(own))
     }
 
-    /// An entry has run. `contenders`: the shares that it has charged, and those that have more to
-    /// do.
+    /// Updates the debts and estimates after an entry has run. `contenders` are the shares that the
+    /// entry has charged, and those that still have work waiting.
     pub(super) fn settle(
         &mut self,
         charges: &[Charge],
@@ -186,8 +202,9 @@ impl Shares {
         }
     }
 
-    /// Lowers each debt by its part of `amount_ns`, but not below `floor_ns`. `all`: the weight
-    /// that would get the whole amount. Returns how much contenders have got.
+    /// Forgives each share its weight's part of `amount_ns`, but lowers no debt below `floor_ns`.
+    /// `all` is the weight that would get the whole amount. Returns the total forgiven to
+    /// `contenders`.
     fn forgive(
         &mut self,
         amount_ns: u64,
@@ -207,7 +224,7 @@ impl Shares {
         sum_ns
     }
 
-    /// Notes that the contenders that have not run have waited for a surprise.
+    /// Adds `surprise_ns` to the wait of each contending share that the entry has not served.
     fn overtake(&mut self, charges: &[Charge], surprise_ns: u64, weights: &BTreeMap<Share, u64>) {
         let waited = |(share, weight): (&Share, &u64)| {
             let before_ns = self.overtaken.get(share).map_or(0, |(time_ns, _)| *time_ns);
@@ -221,8 +238,9 @@ impl Shares {
         self.promoted = self.promoted.filter(|(share, _)| self.overtaken.contains_key(share));
     }
 
-    /// Adds up surprises. Those of the promoted share do not count: overdue shares may be attackers
-    /// too, and must not pass the turn around.
+    /// Adds a surprise to the running sum, and returns whether that triggers a promotion. The
+    /// promoted share's own surprises do not count, because overdue shares may be attackers too and
+    /// must not pass the promotion among themselves.
     fn earns_promotion(&mut self, share: Share, surprise_ns: u64) -> bool {
         if self.promoted.is_some_and(|(promoted, _)| promoted == share) {
             return false;
@@ -232,22 +250,27 @@ impl Shares {
         sum_ns >= QUANTUM_NS
     }
 
-    /// Puts the most overdue share before `abused_rank`. If the last promotion was not enough, its
-    /// rank is at least halved, so that strangers cannot keep undercutting it.
+    /// Promotes the most overdue share to just ahead of `abused_rank`, the rank of the share that
+    /// has caused a surprise. If the share that was promoted before has not been served yet, the
+    /// new rank is at most half of that share's rank. So attackers cannot keep getting ahead with
+    /// ever lower ranks.
     fn promote(&mut self, abused_rank: u64) {
         let halved = self.promoted.map_or(u64::MAX, |(_, rank)| rank / 2);
         self.promoted =
             self.most_overdue().map(|share| (share, abused_rank.saturating_sub(1).min(halved)));
     }
 
-    /// Updates the estimates. Returns how much more the item has cost than its share's past
-    /// suggested.
+    /// Updates the estimates with an item's actual cost. Returns the surprise: by how much that
+    /// cost exceeds its share's estimate.
     fn learn(&mut self, &Charge { line: (share, last), time_ns, has_run }: &Charge) -> u64 {
         if !has_run {
             return 0;
         }
-        let before =
-            self.known(&share).unwrap_or(Known { estimate_ns: 0, doubt_ns: NEWCOMER_NS, last });
+        let before = self.known(&share).unwrap_or(Known {
+            estimate_ns: 0,
+            newcomer_penalty_ns: NEWCOMER_NS,
+            last,
+        });
         let updated = |estimate_ns| time_ns.max(scale(estimate_ns, 3, 4));
         if before.is_new() {
             self.new_ns = updated(self.new_ns);
@@ -255,7 +278,11 @@ impl Shares {
         let [new, old] = &mut self.known;
         new.insert(
             share,
-            Known { estimate_ns: updated(before.estimate_ns), doubt_ns: before.doubt_ns / 2, last },
+            Known {
+                estimate_ns: updated(before.estimate_ns),
+                newcomer_penalty_ns: before.newcomer_penalty_ns / 2,
+                last,
+            },
         );
         if new.len() >= KNOWN_MAX {
             *old = std::mem::take(new);
@@ -264,6 +291,7 @@ impl Shares {
     }
 }
 
+/// Returns the weight of each contending share. `units` reads a holder's storage quota.
 fn weights(shares: &BTreeSet<Share>, units: impl Fn(&Address) -> u32) -> BTreeMap<Share, u64> {
     let units = |share: &Share| share.holder().map_or(0, |holder| u64::from(units(holder)));
     let mut weights: BTreeMap<Share, u64> =

@@ -1,28 +1,29 @@
-//! How many epochs a replica keeps: a number of them, or those in which it has written a number of
-//! bytes.
+//! Decides how many epochs a replica keeps, given a limit on their number or on the bytes written
+//! during them.
 //!
-//! The bytes are counted as they are written, not read off the disk. A store frees space long after
-//! a deletion, so a rule that deleted until the files are small enough would always delete too
-//! much.
+//! The bytes are counted as they are written, in *spans* of epochs, rather than measured on disk. A
+//! store frees space long after a deletion, so deleting until the files are small enough would
+//! always delete too much.
 
 use super::RETAINED_MIN;
 use crate::ports::{Column, Reader, Write};
 use crate::stored;
 use smt_types::{Canonical, Epoch};
 
-/// Spans that are told apart. So less than a hundredth of the bytes goes too early, unless one
-/// epoch has more.
+/// The most spans that are counted separately. Only whole spans are deleted, so some bytes are
+/// deleted too early. With this many spans they are less than a hundredth of all bytes, unless a
+/// single epoch has more than that.
 const SPANS_MAX: usize = 256;
 
-/// Key in [`Column::Kept`] of the spans.
+/// The key of the spans in [`Column::Kept`].
 const WRITTEN: &[u8] = b"written";
 
-/// What an operator wants kept. Whichever limit is reached first applies.
+/// The limits that an operator sets on what is kept. Whichever is reached first applies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Retention {
-    /// Most epochs; 0 for no limit.
+    /// The most epochs to keep, or 0 for no limit.
     pub epochs: u64,
-    /// Most bytes that the store has written in them; 0 for no limit.
+    /// The most bytes that the store may have written during the kept epochs, or 0 for no limit.
     pub bytes: u64,
 }
 
@@ -41,13 +42,13 @@ impl Retention {
 /// How many bytes a store has written in the epochs that it keeps.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Written {
-    /// Spans of epochs, the oldest first: the epoch with which each ends, and its bytes.
+    /// The spans, oldest first, each as its last epoch and the bytes written during it.
     spans: Vec<(Epoch, u64)>,
 }
 
 impl Written {
-    /// What a store has recorded. Without a record, its `bytes` are taken to be spread evenly over
-    /// its epochs up to `decided`.
+    /// Reads the counts from a store. If it has none, its size of `bytes` is assumed to be spread
+    /// evenly over its epochs up to `decided`.
     #[must_use]
     pub fn restore(reader: &dyn Reader, decided: Epoch, bytes: u64) -> Written {
         let stored =
@@ -62,25 +63,25 @@ impl Written {
         Written { spans: stored.unwrap_or_else(evenly) }
     }
 
-    /// Whether a store has a record.
+    /// Returns whether a store has saved counts.
     #[must_use]
     pub fn is_stored(reader: &dyn Reader) -> bool {
         reader.get(Column::Kept, WRITTEN).is_some()
     }
 
-    /// Its record.
+    /// Returns the write that saves the counts.
     #[must_use]
     pub fn write(&self) -> Write {
         stored::put(Column::Kept, WRITTEN.to_vec(), &self.spans)
     }
 
-    /// Deletes the record, when a replica stops counting.
+    /// Returns the write that deletes the saved counts, for a replica that stops counting.
     #[must_use]
     pub fn delete() -> Write {
         stored::delete(Column::Kept, WRITTEN.to_vec())
     }
 
-    /// So many more `bytes` have been written by the time of the cut of `decided`.
+    /// Records that another `bytes` bytes have been written up to the cut of epoch `decided`.
     pub fn add(&mut self, decided: Epoch, bytes: u64) {
         self.spans.push((decided, bytes));
         if self.spans.len() <= SPANS_MAX {
@@ -93,14 +94,15 @@ impl Written {
         }
     }
 
-    /// Epochs before `first` have been deleted. Returns how many bytes were written in them.
+    /// Drops the spans that end before `first`, whose epochs have been deleted. Returns how many
+    /// bytes were written in them.
     pub fn forget(&mut self, first: Epoch) -> u64 {
         let old = self.spans.iter().take_while(|(end, _)| *end < first).count();
         self.spans.drain(..old).map(|(_, bytes)| bytes).fold(0, u64::saturating_add)
     }
 
-    /// The first epoch from which on at most `limit` bytes were written; 0 if all that are counted
-    /// fit.
+    /// Returns the first epoch from which on at most `limit` bytes were written, or 0 if all
+    /// counted bytes fit.
     fn first_within(&self, limit: u64) -> Epoch {
         let mut sum = 0u64;
         let too_much = self.spans.iter().rev().find(|(_, bytes)| {

@@ -1,4 +1,4 @@
-//! Values that have passed the gate, and why others have not.
+//! The types of values that have been verified, and the reasons for refusing a message.
 
 use smt_types::batch::Batch;
 use smt_types::evidence::Evidence;
@@ -28,7 +28,7 @@ impl<T> Deref for Verified<T> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VerifiedMessage {
     pub(super) message: Message,
-    /// What the gate has found out about a batch's payments. Empty for other messages.
+    /// The ids and slots of the payments if the message is a batch, and otherwise empty.
     pub(super) payments: BatchPayments,
 }
 
@@ -51,13 +51,14 @@ impl Deref for VerifiedMessage {
     }
 }
 
-/// The ids and slots of a batch's payments, in its order. Each takes a hash, so they are computed
-/// once and passed on.
+/// The ids and slots of a batch's payments, in the batch's order. Each costs a hash, so they are
+/// computed once and passed along.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct BatchPayments {
     pub(crate) ids: Vec<PaymentId>,
     pub(crate) slots: Vec<Slot>,
-    /// Whether this replica has just verified their signatures. It votes for no others.
+    /// Whether this replica has just verified the payers' signatures. It votes on a batch only if
+    /// it has.
     pub(crate) are_verified: bool,
 }
 
@@ -73,7 +74,7 @@ impl BatchPayments {
     }
 }
 
-/// A client's payment with its id and slot, which are hashed once, here.
+/// A client's payment with its id and slot, which are computed once on construction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Submission {
     pub(super) payment: SignedPayment,
@@ -95,19 +96,19 @@ impl Submission {
         &self.payment
     }
 
-    /// Its id.
+    /// Returns the payment's id.
     #[must_use]
     pub fn id(&self) -> PaymentId {
         self.id
     }
 
-    /// The slot it takes.
+    /// Returns the payment's slot: its payer and seq.
     #[must_use]
     pub fn slot(&self) -> Slot {
         self.slot
     }
 
-    /// Payment, id and slot.
+    /// Returns the payment, its id and its slot.
     #[must_use]
     pub fn into_parts(self) -> (SignedPayment, PaymentId, Slot) {
         (self.payment, self.id, self.slot)
@@ -118,23 +119,24 @@ impl Submission {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Refused {
-    /// Meant for another network, shard or committee.
+    /// The record is meant for another network, shard or committee.
     #[error("{0} is of another network, shard or committee")]
     Foreign(&'static str),
-    /// Names a committee that is not known here. Its sender may be honest, and is asked for
-    /// hand-overs ([`Roster::ask`](crate::Roster::ask)).
+    /// The record names a committee that this node does not know. Its sender may be honest, and is
+    /// asked for hand-overs ([`Roster::ask`](crate::Roster::ask)).
     #[error("{0} names a committee that is not known here")]
     Unknown(&'static str),
-    /// Of a committee that has closed. Its sender may be honest and behind.
+    /// The record is of a committee that has closed. Its sender may be honest but behind.
     #[error("{0} is of a committee that has closed")]
     Closed(&'static str),
-    /// Breaks a rule of form.
+    /// The record is malformed.
     #[error("malformed {0}")]
     Malformed(&'static str),
     /// A signature does not verify.
     #[error("signature of a {0} does not verify")]
     Signature(&'static str),
-    /// A gateway signed a batch with an invalid payer signature: evidence against it.
+    /// A gateway has signed a batch with an invalid payer's signature. The field is the evidence
+    /// against it.
     #[error("a batch carries an invalid payer signature")]
     Misbehaviour(Box<Evidence>),
 }

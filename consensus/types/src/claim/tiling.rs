@@ -1,4 +1,7 @@
-//! Which circuit proves which triangle.
+//! Which circuit proves which triangle of shards.
+//!
+//! The circuit `Step` proves a triangle of 3^span shards from their headers. Each larger triangle
+//! is proven by a `Join` of the proofs of its three parts.
 
 use crate::ShardAddress;
 use crate::crypto::Field;
@@ -7,7 +10,7 @@ use crate::hierarchy::node_above;
 use std::ops::Range;
 use std::sync::LazyLock;
 
-/// Most levels of `Join`s above the `Step`s.
+/// The greatest number of levels of `Join`s above the `Step`s.
 pub const JOIN_LEVELS_MAX: usize = 6;
 
 static PADDING: LazyLock<Field> = LazyLock::new(|| Leaf::padding().hash());
@@ -22,11 +25,11 @@ pub struct Tiling {
 }
 
 impl Tiling {
-    /// For 3^`level` shards with `replicas` each. `None` if there are no circuits for such a
-    /// network.
+    /// Returns the tiling for 3^`level` shards with `replicas` replicas each, or `None` if there
+    /// are no circuits for such a network.
     #[must_use]
     pub fn new(level: u8, replicas: usize) -> Option<Tiling> {
-        // The largest span whose `Step` has fewer than 2^20 constraints.
+        // The span is the largest for which `Step` has fewer than 2^20 constraints.
         let span = match replicas {
             3 => 3,
             4 | 9 => 2,
@@ -36,19 +39,19 @@ impl Tiling {
         (usize::from(tiling.step_level()) <= JOIN_LEVELS_MAX).then_some(tiling)
     }
 
-    /// The network has 3^level shards.
+    /// Returns the network's level: it has 3^level shards.
     #[must_use]
     pub const fn level(self) -> u8 {
         self.level
     }
 
-    /// A `Step` has places for 3^span shards.
+    /// Returns the span: one `Step` has room for 3^span shards.
     #[must_use]
     pub const fn span(self) -> u8 {
         self.span
     }
 
-    /// Replicas of each committee.
+    /// The number of replicas in each committee.
     #[must_use]
     pub const fn replicas(self) -> usize {
         self.replicas
@@ -72,7 +75,8 @@ impl Tiling {
         self.step_level() > 0
     }
 
-    /// The indices of a triangle's shards; none for a word that is longer than the shards'.
+    /// Returns the indices of the shards in `triangle`. The range is empty if `triangle` is deeper
+    /// than the shards.
     #[must_use]
     pub fn indices(self, triangle: ShardAddress) -> Range<usize> {
         triangle.indices(self.level)
@@ -83,8 +87,8 @@ impl Tiling {
         triangle.shards(self.level)
     }
 
-    /// A root as the circuits have it. A network that is smaller than a `Step` takes its first
-    /// places, and [`Leaf::padding`] the others.
+    /// Converts `root` to the root that the circuits compute. If the network has fewer shards than
+    /// a `Step` has room for, they take the first places, and [`Leaf::padding`] fills the rest.
     #[must_use]
     pub fn padded(self, mut root: Field) -> Field {
         let mut padding = *PADDING;

@@ -1,4 +1,8 @@
-//! The messages in which credits travel between replicas.
+//! The messages in which credits travel between replicas of different shards.
+//!
+//! The *source* shard keeps an *outbox* for each destination, and its snapshot headers commit to
+//! it. Credits are sent in *parcels*, which form a hash chain, so they are verified backwards from
+//! a trusted end.
 
 use super::Stretch;
 use crate::ShardAddress;
@@ -9,20 +13,20 @@ use borsh::{BorshDeserialize, BorshSerialize};
 /// them.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct CreditBundle {
-    /// A header of the source that lists its outbox for the destination.
+    /// A certified header of the source shard, from an epoch in which the outbox for the
+    /// destination changed. Only such a header comes with the state of that outbox.
     pub header: CertifiedHeader,
     /// The destination.
     pub destination: ShardAddress,
-    /// The parcels that end where that outbox does. The destination requests earlier ones if it
-    /// lacks them.
+    /// The last parcels of that outbox. The destination requests earlier ones if it lacks them.
     pub parcels: Stretch,
 }
 
-/// Credits without a header. The receiver verifies them against a point that it trusts already:
-/// from a header, a cut or later parcels.
+/// Credits that are sent without a header. The receiver verifies them against a point of the hash
+/// chain that it already trusts, from a header, a cut or later parcels.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct ChainPart {
-    /// The shard that has issued them for the receiver's shard.
+    /// The shard that issued the credits to the receiver's shard.
     pub source: ShardAddress,
     /// The parcels.
     pub parcels: Stretch,

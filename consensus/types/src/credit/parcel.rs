@@ -1,9 +1,10 @@
 //! Parcels: the units in which credits are hashed, stored and sent.
 //!
-//! A parcel names the state of its channel before it, and its hash is the state after it. So
-//! whoever trusts a point of a channel can verify the parcels that end there, and then trusts the
-//! point at which they begin. A backlog of any length is verified that way, backwards and one
-//! message at a time.
+//! A *channel* carries credits from one shard to another, and its parcels form a hash chain. Each
+//! parcel contains the channel's state before it, and its hash is part of the state after it. So a
+//! receiver that trusts one state of the channel can verify the parcels that end there, and can
+//! then trust the state at which they begin. It verifies a backlog of any length in this way,
+//! backwards and one message at a time.
 
 use super::Credit;
 use crate::Bounded;
@@ -13,34 +14,36 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use std::io;
 use std::sync::Arc;
 
-/// Most credits in a parcel. So many are hashed at the processor's full speed, and a store writes
-/// them as one row.
+/// The greatest number of credits in a parcel. A full parcel is large enough to be hashed at the
+/// processor's full speed, and the store writes it as one row.
 pub const MAX_PARCEL_CREDITS: usize = 128;
 
-/// Most parcels in a [`Stretch`].
+/// The greatest number of parcels in a [`Stretch`].
 const MAX_STRETCH_PARCELS: usize = 2048;
 
-/// A sender adds no further parcel to a [`Stretch`] of this many bytes.
+/// The size in bytes at which a sender stops adding parcels to a [`Stretch`].
 const STRETCH_BYTES: usize = 2 << 20;
 
-/// How far a channel from one shard to another has come: an outbox at the source, a cursor at the
-/// destination.
+/// The state of a channel from one shard to another. The source keeps it as its *outbox* (what it
+/// has sent), and the destination as its *cursor* (what it has consumed).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub struct Channel {
     /// The number of credits so far, which is also the number of the next one.
     pub count: u64,
-    /// Their sum. It is never reset, and turnover exceeds the supply, so 64 bits would overflow.
+    /// The total amount of the credits so far. It is never reset and can exceed the money supply,
+    /// so 64 bits would overflow.
     pub sum: u128,
     /// The hash of the last [`Parcel`], which commits to all earlier ones. It is zero before the
     /// first.
     pub chain: Digest,
 }
 
-/// Consecutive credits that one cut has issued for one channel. Its *body* is the [`Channel`]
-/// before it and the list of the credits, and it is encoded as the byte string of its body.
+/// Consecutive credits that one cut has issued for one channel.
 ///
-/// A parcel is hashed when it is made or decoded. It keeps its body, so storing and sending it only
-/// copy bytes. Clones share everything.
+/// A parcel's *body* is the encoding of the [`Channel`] before it and of the list of its credits.
+/// On the wire, a parcel is its body as a byte string. The hash is computed when a parcel is
+/// created or decoded, and the body is kept, so storing and sending only copy bytes. Clones share
+/// the credits and the body.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Parcel {
     before: Channel,
@@ -50,14 +53,17 @@ pub struct Parcel {
 }
 
 impl Parcel {
-    /// The parcel that continues a channel. `None` unless it has 1 to [`MAX_PARCEL_CREDITS`]
-    /// credits and the channel's counters do not overflow.
+    /// Creates the parcel that appends `credits` to a channel in the state `before`. Returns `None`
+    /// unless there are 1 to [`MAX_PARCEL_CREDITS`] credits and the channel's counters do not
+    /// overflow.
     #[must_use]
     pub fn new(before: Channel, credits: Vec<Credit>) -> Option<Parcel> {
         let body = crate::codec::to_bytes(&(before, &credits));
         Parcel::with_body(before, credits, body)
     }
 
+    /// Validates a parcel whose `body` is already encoded, and computes the channel's state after
+    /// it.
     fn with_body(before: Channel, credits: Vec<Credit>, body: Vec<u8>) -> Option<Parcel> {
         if !(1..=MAX_PARCEL_CREDITS).contains(&credits.len()) {
             return None;
@@ -100,13 +106,13 @@ impl Parcel {
         self.after
     }
 
-    /// Its credits, in the order of their numbers.
+    /// The parcel's credits, in the order of their numbers.
     #[must_use]
     pub fn credits(&self) -> &[Credit] {
         &self.credits
     }
 
-    /// Its credits, each with its number in the channel.
+    /// Iterates over the parcel's credits, each with its number in the channel.
     pub fn numbered(&self) -> impl Iterator<Item = (u64, &Credit)> {
         (self.before.count..self.after.count).zip(self.credits.iter())
     }
@@ -128,14 +134,17 @@ impl BorshDeserialize for Parcel {
     }
 }
 
-/// As many consecutive parcels of a channel as fit one message, oldest first. Nothing about them is
-/// verified until [`Descent::take`] does that.
+/// Consecutive parcels of a channel that fit into one message, oldest first. They are untrusted
+/// until [`Descent::take`] has verified them.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Stretch(pub Bounded<Parcel, MAX_STRETCH_PARCELS>);
 
 impl Stretch {
-    /// The end of the credits numbered from `first` up to `count`. `ending_at` finds the parcel
-    /// after which the channel has a given count. `None` if it does not find the last one.
+    /// Collects the parcels for the credits numbered `first..count`, working backwards from `count`
+    /// until the message is full.
+    ///
+    /// `ending_at(n)` looks up the parcel after which the channel has n credits. Returns `None` if
+    /// not even the newest parcel is found.
     pub fn gather(
         first: u64,
         mut count: u64,
@@ -158,13 +167,13 @@ fn is_full(parcels: usize, bytes: usize) -> bool {
     parcels >= MAX_STRETCH_PARCELS || bytes >= STRETCH_BYTES
 }
 
-/// The verification of a channel from a trusted point backwards. It holds the earliest point that
-/// is trusted so far.
+/// The progress of verifying a channel backwards from a trusted state. It holds the earliest point
+/// of the chain that is trusted so far.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Descent {
-    /// The number of credits up to that point. The next stretch has to end there.
+    /// The number of credits up to the trusted point. The next stretch has to end there.
     pub count: u64,
-    /// The [chain](Channel::chain) over them.
+    /// The [chain](Channel::chain) hash at the trusted point.
     pub chain: Digest,
 }
 
@@ -175,11 +184,12 @@ impl From<Channel> for Descent {
 }
 
 impl Descent {
-    /// Verifies the parcels of a stretch that end at the trusted point, on the way down to credit
-    /// number `first`. Returns them, and trusts their beginning from then on.
+    /// Verifies the parcels of `stretch` backwards from the trusted point, but no further back than
+    /// the parcel that holds credit number `first`. On success, returns the verified parcels and
+    /// moves the trusted point to their start. Otherwise returns `None` and changes nothing.
     ///
-    /// It refuses a short stretch that does not reach `first`, because a peer could otherwise slow
-    /// the descent down by trickling parcels.
+    /// A stretch must either reach `first` or fill a whole message. Without this rule, a peer could
+    /// slow the verification down by sending only a few parcels at a time.
     pub fn take<'a>(&mut self, stretch: &'a Stretch, first: u64) -> Option<&'a [Parcel]> {
         let last = stretch.0.iter().position(|parcel| Descent::from(parcel.after) == *self)?;
         let parcels = stretch.0.get(..=last)?;

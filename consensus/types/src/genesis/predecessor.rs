@@ -5,14 +5,15 @@ use crate::limits::MAX_SHARDS;
 use crate::{Amount, Digest, Epoch, NetworkId};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// How often a network can be restarted. Ordinals stay below 2^53 for so long, which JavaScript
-/// needs.
+/// The greatest number of times that a network can be restarted. Within this bound, the ordinals of
+/// operations stay below 2^53, which JavaScript clients need.
 pub const MAX_ANCESTORS: usize = 1024;
 
-/// What a genesis says about the network that it continues, and about the state that it takes over.
+/// Describes the old network that a genesis continues, and the state that the new network takes
+/// over.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Predecessor {
-    /// The predecessor, then its own predecessor, and so on.
+    /// All earlier networks, starting with the most recent.
     pub ancestors: Bounded<Ancestor, MAX_ANCESTORS>,
     /// The state in which each new shard starts, in shard order.
     pub starts: Bounded<StartState, MAX_SHARDS>,
@@ -20,22 +21,23 @@ pub struct Predecessor {
     pub last_headers: Bounded<LastHeader, MAX_SHARDS>,
     /// The plain BLAKE3 hash of the restart's report.
     pub report: Digest,
-    /// Where the shielded pool was founded, if the network takes one over. A development copy never
-    /// does, because its private transfers would be valid in the original too.
+    /// The network on which the shielded pool was founded, if the new network takes a pool over. A
+    /// copy of a network that is made for development never takes the pool over, because private
+    /// transfers made in the copy would also be valid in the original.
     pub pool: Option<PoolOrigin>,
 }
 
 /// A network that another one continues.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Ancestor {
-    /// Its number.
+    /// The ancestor's network number.
     pub network: NetworkId,
-    /// Its genesis hash.
+    /// The ancestor's genesis hash.
     pub genesis_hash: Digest,
 }
 
-/// What a shard's state is made of at epoch 0. The accounts and rows themselves are in a file of
-/// their own.
+/// The commitments to a shard's state at epoch 0. The accounts and rows themselves are in a
+/// separate file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct StartState {
     /// The root hash of the account trie.
@@ -48,24 +50,24 @@ pub struct StartState {
     pub position: u64,
 }
 
-/// The last header of an old shard that still counts.
+/// The header of an old shard from which the new network continues. Anything after it is discarded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct LastHeader {
-    /// Its epoch.
+    /// The header's epoch.
     pub epoch: Epoch,
-    /// Its digest.
+    /// The header's digest.
     pub digest: Digest,
-    /// Whether the shard had forked. A receipt may then belong to the side that was given up.
+    /// Whether the shard had forked. If so, a receipt may belong to the branch that was abandoned.
     pub is_forked: bool,
 }
 
-/// The facts about an ancestor from which the address and the terms of its pool follow.
+/// The facts about a network from which the address and the terms of its shielded pool are derived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct PoolOrigin {
     /// The network on which the pool was founded.
     pub network: Ancestor,
-    /// That network had 3^level shards.
+    /// The founding network's level: it had 3^level shards.
     pub level: u8,
-    /// Its price of the first unit of storage, or 0 if it had no prices.
+    /// The founding network's price for the first unit of storage, or 0 if it had no prices.
     pub unit_price: Amount,
 }

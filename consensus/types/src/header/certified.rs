@@ -1,4 +1,7 @@
 //! Signing a snapshot header, and verifying that a quorum has signed it.
+//!
+//! Each replica makes a *double signature*: one with ed25519, and one with BabyJubJub, which
+//! circuits can verify. Below, q is the committee's quorum.
 
 use super::{LinkChanges, SnapshotHeader};
 use crate::codec::{Bounded, ascends};
@@ -8,21 +11,22 @@ use crate::signer::{Checker, Signer};
 use crate::{Digest, Epoch, JubSignature, ReplicaIndex, ShardAddress, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// One replica's double signature of a header. It counts only if both verify: otherwise a Byzantine
-/// replica could make headers that are certified and never provable.
+/// One replica's two signatures of a header. They count only if both verify. Otherwise a Byzantine
+/// replica could contribute a valid ed25519 signature with an invalid BabyJubJub one, and the
+/// header would be certified although no circuit could prove it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct HeaderSignature {
     /// The signer.
     pub replica: ReplicaIndex,
-    /// Over the BLAKE3 digest.
+    /// The ed25519 signature over the header's BLAKE3 digest.
     pub ed25519: Signature,
-    /// Over [`Checker::header_message`].
+    /// The BabyJubJub signature over [`Checker::header_message`].
     pub jub: JubSignature,
 }
 
 impl HeaderSignature {
-    /// Both signatures verify: for the header's digest, and for `message`, its
-    /// [`Checker::header_message`].
+    /// Whether both signatures verify under the signer's keys in `committee`. `digest` is the
+    /// header's digest, and `message` is its [`Checker::header_message`].
     #[must_use]
     pub fn is_valid(
         &self,
@@ -38,14 +42,14 @@ impl HeaderSignature {
     }
 }
 
-/// A header with exactly q double signatures, signers ascending.
+/// A header with the double signatures of exactly q replicas, in ascending order of signer.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct CertifiedHeader {
     /// The header.
     pub header: SnapshotHeader,
-    /// Its changed links.
+    /// The outboxes and cursors that changed in the header's epoch.
     pub changes: LinkChanges,
-    /// q signatures.
+    /// The signatures of a quorum.
     pub signatures: Bounded<HeaderSignature, MAX_REPLICAS>,
 }
 
@@ -53,10 +57,10 @@ pub struct CertifiedHeader {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum HeaderError {
-    /// Another network, shard or committee.
+    /// The header names another network, shard or committee.
     #[error("header of shard {0} names another network or committee")]
     Foreign(ShardAddress),
-    /// Not exactly q distinct signers, ascending.
+    /// The header does not have exactly q distinct signers in ascending order.
     #[error("header carries {got} signatures, {want} distinct ones in ascending order are needed")]
     Signers {
         /// Signatures given.
@@ -70,17 +74,17 @@ pub enum HeaderError {
     /// A header of epoch 0. Genesis fixes it, so it is neither signed nor sent.
     #[error("header of shard {0} is of epoch 0, which genesis fixes and nobody sends")]
     Genesis(ShardAddress),
-    /// The changed links are not those the header commits to.
+    /// The list of changed outboxes and cursors is not the one that the header commits to.
     #[error("changed links differ from the header's digest of them")]
     Links,
 }
 
 impl CertifiedHeader {
-    /// Checks form, changed links, and q double signatures of `committee`. A header of epoch 0 is
-    /// always refused.
+    /// Verifies that the header is well formed, that `changes` matches it, and that q replicas of
+    /// `committee` have signed it. This costs q ed25519 and q BabyJubJub verifications.
     ///
     /// # Errors
-    /// [`HeaderError`]. Cost: q ed25519 and q BabyJubJub verifications.
+    /// A [`HeaderError`] for the first check that fails. A header of epoch 0 is always refused.
     pub fn verify(&self, committee: &Committee, checker: &dyn Checker) -> Result<(), HeaderError> {
         if !self.changes.is_well_formed() || self.changes.digest() != self.header.links {
             return Err(HeaderError::Links);
@@ -100,11 +104,11 @@ impl SnapshotHeader {
         }
     }
 
-    /// Checks form and q double signatures of `committee`. A header of epoch 0 is always refused.
+    /// Verifies that this header is well formed, and that `signatures` are the double signatures of
+    /// q replicas of `committee`. This costs q ed25519 and q BabyJubJub verifications.
     ///
     /// # Errors
-    /// [`HeaderError`], but for [`HeaderError::Links`]. Cost: q ed25519 and q BabyJubJub
-    /// verifications.
+    /// Any [`HeaderError`] except [`HeaderError::Links`]. A header of epoch 0 is always refused.
     pub fn check_quorum(
         &self,
         signatures: &[HeaderSignature],

@@ -1,9 +1,14 @@
-//! A header as circuits see it: the leaf of the tree above the shards.
+//! A snapshot header in the form that circuits read: a leaf of the ternary tree above the shards.
 //!
-//! The leaf is Poseidon of a tag and nine elements, at every height of network. A tree node is
-//! Poseidon of three. So nobody can pass off a header as a node and hide other headers below it.
-//! That would be possible if the leaf were the hash of a list that grows with the height: at some
-//! height, the list's last block has three elements.
+//! A leaf must never be mistaken for an inner node, or an attacker could pass off a header as a
+//! node and hide other headers below it. An inner node is the Poseidon hash of three elements. A
+//! leaf is always the hash of a tag and nine elements, however many levels the network has.
+//!
+//! That fixed size matters. A list that grew with the number of levels would be hashed in blocks,
+//! and for some networks the last block would have exactly three elements, like an inner node.
+//!
+//! A header's *flows* are the totals of money that its shard has sent to and received from other
+//! shards.
 
 use crate::Digest;
 use crate::clock::{Flows, SierpinskiClock};
@@ -14,14 +19,15 @@ use std::sync::LazyLock;
 /// "smt header" as a number.
 const TAG: u128 = u128::from_be_bytes(*b"\0\0\0\0\0\0smt header");
 
-/// Hashes of flows, which are four fifths of a leaf's cost. They change only when money enters or
-/// leaves the shard.
+/// Caches the hashes of flows, which are four fifths of a leaf's cost, and which change only when
+/// money enters or leaves the shard.
 static FLOWS: LazyLock<Cache<Field>> = LazyLock::new(|| Cache::new(1024));
 
-/// The fields of a header that circuits read, and its BLAKE3 digest, which binds all others.
+/// The fields of a header that circuits read. The header's BLAKE3 digest is among them, so the leaf
+/// also commits to the remaining fields.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Leaf {
-    /// Network · 2⁴⁰ + level · 2³² + index of the shard.
+    /// The network and the shard, packed as network · 2⁴⁰ + level · 2³² + index.
     pub address: u128,
     /// The epoch.
     pub epoch: u64,
@@ -40,8 +46,9 @@ pub struct Leaf {
 }
 
 impl Leaf {
-    /// Fills the places of a circuit for which the network has no shards. No committee has the hash
-    /// 0, so nobody can sign a successor. Its time is never the oldest.
+    /// Returns the leaf that fills a circuit's unused places when the network has too few shards.
+    /// Its committee is 0, which is no committee's hash, so nobody can sign a successor. Its time
+    /// is the maximum, so it is never the oldest.
     #[must_use]
     pub fn padding() -> Leaf {
         Leaf {
@@ -56,8 +63,8 @@ impl Leaf {
         }
     }
 
-    /// What is hashed after the tag and the address: epoch, time, supply, both committees, the
-    /// digest's halves, and the hash of the flows.
+    /// Returns the elements that are hashed after the tag and the address: the epoch, the time, the
+    /// supply, both committees, the digest's halves, and the hash of the flows.
     #[must_use]
     pub fn fields(&self) -> [Field; 8] {
         let [epoch, time, supply] = [self.epoch, self.time_us, self.supply].map(Field::from_u64);
@@ -65,8 +72,8 @@ impl Leaf {
         [epoch, time, supply, self.committee, self.next, high, low, self.hash_of_flows()]
     }
 
-    /// The leaf's hash. Cost: one Poseidon hash, and four more for flows that this process has not
-    /// hashed lately.
+    /// Computes the leaf's hash. This costs one Poseidon hash, and four more if the hash of the
+    /// flows is not cached.
     #[must_use]
     pub fn hash(&self) -> Field {
         let [tag, address] = [TAG, self.address].map(Field::from_u128);
@@ -80,7 +87,7 @@ impl Leaf {
     }
 }
 
-/// Flows as circuits take them: per level and sibling, sent and received.
+/// Flattens flows into circuit inputs: the amounts sent and received, for each level and sibling.
 #[must_use]
 pub fn flow_fields<const LEVELS: usize>(flows: &Flows<LEVELS>) -> Vec<Field> {
     flows

@@ -1,4 +1,7 @@
-//! An account, or a value of an object's state, shown against a snapshot header.
+//! Proofs of an account, or of a value in an object's state, against a snapshot header.
+//!
+//! A header's state root S is the hash of several *parts*, among them the roots of the account trie
+//! and the object trie. So each proof consists of these parts and a path in one of the tries.
 
 use super::state::{ACCOUNT_BYTES, Account, PARTS_BYTES, StateParts};
 use crate::{
@@ -7,21 +10,21 @@ use crate::{
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_trie_proof::{Key, PROOF_BYTES_MAX, Proof, Root};
 
-/// Longest value of an object's state, in bytes.
+/// The greatest size of a value in an object's state, in bytes.
 pub const MAX_VALUE_BYTES: usize = 64 << 10;
 
-/// Longest canonical account proof, in bytes.
+/// The greatest size of an encoded account proof, in bytes.
 pub const MAX_ACCOUNT_PROOF_BYTES: usize = PARTS_BYTES + 4 + PROOF_BYTES_MAX;
 
-/// The parts of S with a trie proof of one account, or of its absence.
+/// A proof of one account, or of its absence.
 ///
-/// Decode foreign bytes with [`MAX_ACCOUNT_PROOF_BYTES`]. It answers nothing by itself:
-/// [`AccountProof::verify`] does.
+/// Decode untrusted bytes with the limit [`MAX_ACCOUNT_PROOF_BYTES`]. The proof's content means
+/// nothing until [`AccountProof::verify`] has accepted it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct AccountProof {
-    /// What S is the hash of.
+    /// The parts that hash to the header's state root.
     pub parts: StateParts,
-    /// The trie's proof, in its one encoding.
+    /// The proof in the account trie, in its canonical encoding.
     pub trie: Bounded<u8, PROOF_BYTES_MAX>,
 }
 
@@ -29,15 +32,15 @@ pub struct AccountProof {
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum AccountProofError {
-    /// The account lives in another shard, so its absence in this one says nothing.
+    /// The account belongs to another shard, so its absence from this one proves nothing.
     #[error("account belongs to another shard than the header's, {0}")]
     Shard(ShardAddress),
-    /// The parts are not those of the header.
+    /// The proof's parts do not hash to the header's state root.
     #[error("the proof's parts hash to {got}, the header's state is {want}")]
     State {
         /// Hash of the parts.
         got: Digest,
-        /// The header's S.
+        /// The header's state root.
         want: Digest,
     },
     /// The account trie's sum is not the header's supply.
@@ -48,19 +51,20 @@ pub enum AccountProofError {
         /// The header's supply.
         want: Amount,
     },
-    /// The trie proof is no proof.
+    /// The trie proof cannot be decoded.
     #[error("malformed trie proof")]
     Decode(#[from] smt_trie_proof::DecodeError),
     /// The trie proof does not lead to the account root.
     #[error("trie proof is refused")]
     Trie(#[from] smt_trie_proof::ProofError),
-    /// The leaf is not an account with its balance as sum, or not the value shown.
+    /// The proven leaf is not an account whose balance equals the leaf's sum, or does not match the
+    /// value that an object proof claims.
     #[error("the leaf is not what is shown")]
     Leaf,
 }
 
-/// What a proof has shown: the account's state at the header's epoch. The header itself is checked
-/// apart.
+/// The result of a valid account proof: the account's state at the header's epoch. The header
+/// itself must be verified separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct VerifiedAccount {
@@ -69,7 +73,7 @@ pub struct VerifiedAccount {
 }
 
 impl VerifiedAccount {
-    /// Whose account.
+    /// The account's address.
     pub fn address(&self) -> Address {
         self.address
     }
@@ -88,8 +92,8 @@ impl AccountProof {
         AccountProof { parts, trie: Bounded::truncated(proof.encode()) }
     }
 
-    /// Checks the proof for `address` against a header the caller trusts. Cost: one hash a trie
-    /// level.
+    /// Verifies the proof for `address` against a header that the caller trusts. This costs one
+    /// hash per level of the trie.
     ///
     /// # Errors
     /// [`AccountProofError`] naming the first fault.
@@ -126,21 +130,21 @@ impl AccountProof {
     }
 }
 
-/// Longest canonical object proof, in bytes.
+/// The greatest size of an encoded object proof, in bytes.
 pub const MAX_OBJECT_PROOF_BYTES: usize =
     PARTS_BYTES + 1 + 4 + MAX_VALUE_BYTES + 4 + PROOF_BYTES_MAX;
 
-/// The parts of S with a piece of an object's state, or its absence.
+/// A proof of one value in an object's state, or of its absence.
 ///
-/// Decode foreign bytes with [`MAX_OBJECT_PROOF_BYTES`]. It answers nothing by itself:
-/// [`ObjectProof::verify`] does.
+/// Decode untrusted bytes with the limit [`MAX_OBJECT_PROOF_BYTES`]. The proof's content means
+/// nothing until [`ObjectProof::verify`] has accepted it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct ObjectProof {
-    /// What S is the hash of.
+    /// The parts that hash to the header's state root.
     pub parts: StateParts,
-    /// The value.
+    /// The claimed value, or `None` if the key is claimed to be absent.
     pub value: Option<Bounded<u8, MAX_VALUE_BYTES>>,
-    /// The trie's proof, in its one encoding.
+    /// The proof in the object trie, in its canonical encoding.
     pub trie: Bounded<u8, PROOF_BYTES_MAX>,
 }
 
@@ -148,7 +152,7 @@ impl ObjectProof {
     /// Wraps a proof in the object trie of the state with these parts.
     #[must_use]
     pub fn new(parts: StateParts, value: Option<Vec<u8>>, proof: &Proof) -> ObjectProof {
-        // Neither is longer than its bound, so nothing is cut off.
+        // The value and the proof are both within their bounds, so nothing is cut off.
         ObjectProof {
             parts,
             value: value.map(Bounded::truncated),
@@ -156,8 +160,9 @@ impl ObjectProof {
         }
     }
 
-    /// The value at `key` of an object's state, by a header that the caller trusts. Cost: one hash
-    /// a trie level.
+    /// Verifies the proof against a header that the caller trusts, and returns the value at `key`
+    /// in the state of `object`, or `None` if there is none. This costs one hash per level of the
+    /// trie.
     ///
     /// # Errors
     /// [`AccountProofError`] naming the first fault.
@@ -185,19 +190,20 @@ impl ObjectProof {
     }
 }
 
-/// Key of a piece of state in the object trie.
+/// Returns the key in the object trie under which `object` stores the value of `key`.
 #[must_use]
 pub fn trie_key(object: &Address, key: &[u8]) -> Key {
     row_key(&[&object.0[..], key].concat())
 }
 
-/// The same for `full`: object ‖ key.
+/// Returns the key in the object trie for `full`, which is an object's address followed by a key of
+/// its state.
 #[must_use]
 pub fn row_key(full: &[u8]) -> Key {
     hash::hash(Domain::ObjectKey, full).0
 }
 
-/// What stands for a value in the object trie.
+/// Returns the hash that the object trie stores in place of `value`.
 #[must_use]
 pub fn value_digest(value: &[u8]) -> Digest {
     hash::hash(Domain::ObjectValue, value)

@@ -1,9 +1,10 @@
-//! Receipts for what a shard's history records: credits, the outcomes of operations, and signed
+//! Receipts for the records in a shard's history: credits, the outcomes of operations, and signed
 //! payments.
 //!
-//! The leaf of a credit or an outcome in its epoch's transaction trie has the hash of the record as
-//! its key, and the leaf of a signed payment has the payment's id as its value. So a path to the
-//! leaf proves all of the record.
+//! The *history* commits to one *transaction trie* per epoch, which has a leaf for each record. For
+//! a credit or an outcome, the leaf's key is the record's hash. For a signed payment, the leaf's
+//! value is the payment's id. Either way the leaf commits to the record's content, so a path to the
+//! leaf proves the whole record.
 
 use super::seq::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError, slot_key};
 use super::state::StateParts;
@@ -22,10 +23,13 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use smt_trie_proof::Key;
 use std::sync::Arc;
 
-/// The value of each record's leaf. The values of slots begin with 0 or 1.
+/// The value in the leaf of a credit or an outcome. It differs from the leaves of payment slots,
+/// whose values begin with 0 or 1.
 pub const RECORD_LEAF: [u8; 1] = [2];
 
-/// Longest [`HistoryReceipt`], in bytes. An operation's events take less room than its answer may.
+/// The greatest size of a [`HistoryReceipt`], in bytes. An operation's record holds an answer and
+/// events. The events take less room than the longest answer, so the size of two answers is enough
+/// for both.
 pub const MAX_HISTORY_RECEIPT_BYTES: usize =
     MAX_RECEIPT_BYTES + MAX_SEQ_PROOF_BYTES + 2 * MAX_ANSWER_BYTES;
 
@@ -37,26 +41,27 @@ pub enum Record {
     Credit(Credit),
     /// An operation that has run. Tag 1.
     Operation(RanOperation),
-    /// A payment of one of the shard's keys. Its leaf is the fate of its slot. An archive proves
-    /// payments this way, because it keeps no batches. Tag 2.
+    /// A payment from an account of this shard. It is proven by the leaf of its slot, which holds
+    /// the payment's id. An archive proves payments in this way, because an ordinary receipt needs
+    /// the payment's batch, and an archive keeps no batches. Tag 2.
     Payment(SignedPayment),
 }
 
-/// What came of an operation.
+/// The outcome of an operation, as the history records it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct RanOperation {
-    /// Its id.
+    /// The operation's id.
     pub id: OperationId,
-    /// Its number in the log.
+    /// The operation's number in the log.
     pub ordinal: u64,
-    /// The answer, or the word for its failure. Texts for people are left out.
+    /// The answer, or the machine-readable name of the failure. The failure's text is left out.
     pub outcome: Result<Vec<u8>, String>,
-    /// The events of all objects that it has called.
+    /// The events of all objects that the operation has called.
     pub events: Vec<Event>,
 }
 
 impl RanOperation {
-    /// What the history keeps of an outcome.
+    /// Reduces an outcome to what the history keeps, which drops the text of a failure.
     #[must_use]
     pub fn new(id: OperationId, ordinal: u64, outcome: &Outcome, events: &[Event]) -> RanOperation {
         let outcome = outcome.clone().map_err(|failure| failure.word().to_owned());
@@ -76,7 +81,7 @@ impl Record {
         Record::Operation(RanOperation::new(id, ordinal, outcome, events))
     }
 
-    /// The key of its leaf.
+    /// Returns the key of this record's leaf in its epoch's transaction trie.
     #[must_use]
     pub fn key(&self) -> Key {
         match self {
@@ -85,8 +90,8 @@ impl Record {
         }
     }
 
-    /// Verifies that `path` leads to this record from the history of `parts`, which are those of
-    /// the cut of `newest`.
+    /// Verifies that `path` leads from the history in `parts` to this record. `parts` must be the
+    /// state after the cut of epoch `newest`.
     ///
     /// # Errors
     /// [`SlotProofError`] naming the first fault.
@@ -116,13 +121,13 @@ pub struct HistoryReceipt {
     pub mark: [u8; 4],
     /// A header of the record's epoch, or of a later one.
     pub header: SnapshotHeader,
-    /// A quorum's signatures of it.
+    /// The signatures of a quorum over the header.
     pub signatures: Bounded<HeaderSignature, MAX_REPLICAS>,
     /// The hand-overs from genesis to the committee that has signed.
     pub hand_overs: Bounded<HandOver, MAX_HAND_OVERS>,
     /// The path from the header to the record's leaf.
     pub proof: SeqProof,
-    /// What it proves.
+    /// The record that the receipt proves.
     pub record: Record,
 }
 
@@ -130,10 +135,11 @@ pub struct HistoryReceipt {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum HistoryReceiptError {
-    /// It lacks the mark, or its payment or credit does not belong to the header's shard.
+    /// The receipt does not begin with the mark, or its payment or credit does not belong to the
+    /// header's shard.
     #[error("the receipt is malformed, or its record belongs to other shards")]
     Foreign,
-    /// The signature of its payment does not verify.
+    /// The payer's signature does not verify.
     #[error("payer's signature does not verify")]
     Payer,
     /// The hand-overs do not follow from genesis.
@@ -148,20 +154,23 @@ pub enum HistoryReceiptError {
 }
 
 impl HistoryReceipt {
-    /// The first bytes, which tell it from the receipt of a signed payment.
+    /// The first bytes of a history receipt, which distinguish it from an ordinary payment receipt.
     pub const MARK: [u8; 4] = *b"hist";
 
-    /// Whether these bytes claim to be such a receipt.
+    /// Whether `bytes` begin with the mark of a history receipt. Nothing else is checked.
     #[must_use]
     pub fn is_one(bytes: &[u8]) -> bool {
         bytes.starts_with(&Self::MARK)
     }
 
-    /// Checks everything, starting from the committee of the header's shard as genesis names it.
+    /// Verifies the whole receipt and returns its record. `genesis` is the genesis committee of the
+    /// header's shard, from which the hand-overs lead to the committee that signed the header.
+    ///
+    /// This costs the verification of one header's signatures, and the same again for each
+    /// hand-over.
     ///
     /// # Errors
-    /// [`HistoryReceiptError`] naming the first fault. Cost: a header's signatures, and as many
-    /// again for each hand-over.
+    /// [`HistoryReceiptError`] naming the first fault.
     pub fn verify(
         &self,
         genesis: &Committee,
@@ -191,10 +200,10 @@ impl HistoryReceipt {
         Ok(self.check_path().map(|()| record)?)
     }
 
-    /// The same for a receipt that has to prove a signed payment.
+    /// Verifies a receipt that must prove a signed payment, and returns that payment.
     ///
     /// # Errors
-    /// As for [`HistoryReceipt::verify`]. It is `Foreign` for any other record.
+    /// As for [`HistoryReceipt::verify`], and `Foreign` if the record is not a payment.
     pub fn verify_payment(
         &self,
         genesis: &Committee,

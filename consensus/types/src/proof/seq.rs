@@ -1,4 +1,8 @@
-//! What took a payer's seq, shown against a snapshot header.
+//! Proofs of how a *slot* (one seq of one payer) was settled, against a snapshot header.
+//!
+//! A header's state commits to the shard's *history*, which has one entry per epoch. Each entry
+//! commits to that epoch's *transaction trie*, which has a leaf for every slot that the epoch
+//! settled.
 
 use super::state::{PARTS_BYTES, StateParts};
 use crate::{
@@ -7,50 +11,52 @@ use crate::{
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_trie_proof::{HISTORY_PROOF_BYTES_MAX, InclusionProof, Key, PROOF_BYTES_MAX, Proof, Root};
 
-/// What took a slot. Canonical bytes are the value in the transaction trie.
+/// How a slot was settled. The canonical bytes of this type are the slot's value in the transaction
+/// trie.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Fate {
-    /// A payment. Tag 0.
+    /// The payment with this id was applied. Tag 0.
     Payment(PaymentId),
-    /// Nothing: it was passed without a payment. Tag 1.
+    /// The slot was skipped without a payment. Tag 1.
     Void,
 }
 
-/// Shows what became of a slot, to whoever knows the history's commitment.
+/// Proves how a slot was settled to a verifier that knows the history's commitment.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct SlotProof {
-    /// Epoch of its cut.
+    /// The epoch whose cut settled the slot.
     pub epoch: Epoch,
-    /// Transactions of that epoch.
+    /// The number of transactions in that epoch.
     pub count: u32,
-    /// Root hash of their trie.
+    /// The root hash of that epoch's transaction trie.
     pub transactions: Digest,
-    /// The epoch's entry in the history, in the proof's one encoding.
+    /// The proof of the epoch's entry in the history, in its canonical encoding.
     pub history: Bounded<u8, HISTORY_PROOF_BYTES_MAX>,
-    /// The slot in the trie, in the proof's one encoding.
+    /// The proof of the slot in the transaction trie, in its canonical encoding.
     pub trie: Bounded<u8, PROOF_BYTES_MAX>,
 }
 
-/// Why a slot proof shows nothing.
+/// Why a slot proof is refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SlotProofError {
     /// The payer lives in another shard.
     #[error("the payer belongs to another shard than the header's, {0}")]
     Shard(ShardAddress),
-    /// The parts are not those of the header.
+    /// The proof's parts do not hash to the header's state root.
     #[error("the proof's parts are not those of the header's state")]
     State,
     /// The epoch's transactions are not in the history.
     #[error("the proof does not lead to the shard's history")]
     History,
-    /// The slot or record is not among them.
+    /// The slot or record is not in the epoch's transaction trie.
     #[error("the proof does not lead from the slot or record to the transactions of its epoch")]
     Slot,
 }
 
 impl SlotProof {
-    /// What became of `slot`, by a history with this `commitment` at the cut of `newest`.
+    /// Verifies the proof and returns how `slot` was settled. `commitment` is the history's
+    /// commitment after the cut of epoch `newest`.
     ///
     /// # Errors
     /// [`SlotProofError::History`], [`SlotProofError::Slot`].
@@ -64,7 +70,8 @@ impl SlotProof {
         Fate::from_bytes(&value, value.len()).map_err(|_| SlotProofError::Slot)
     }
 
-    /// The value of the leaf at `key`.
+    /// Verifies the path from the history's `commitment` to the leaf at `key`, and returns the
+    /// leaf's value.
     pub(super) fn leaf(
         &self,
         commitment: &Digest,
@@ -72,7 +79,7 @@ impl SlotProof {
         key: &Key,
     ) -> Result<Vec<u8>, SlotProofError> {
         let proof = InclusionProof::decode(&self.history).map_err(|_| SlotProofError::History)?;
-        // The first epoch is entry 0, and each has one.
+        // Every epoch has one entry, and epoch 1 is at index 0.
         let is_its_epoch =
             proof.index().checked_add(1) == Some(self.epoch.0) && proof.size() == newest.0;
         let entry =
@@ -83,28 +90,29 @@ impl SlotProof {
         let root = Root { hash: self.transactions.0, sum: 0 };
         let proof = Proof::decode(&self.trie).map_err(|_| SlotProofError::Slot)?;
         let shown = proof.verify(&root, key).map_err(|_| SlotProofError::Slot)?;
-        // Absence only says that it was another epoch that took the slot, if any.
+        // Refuse a proof of absence: it shows only that this epoch did not settle the slot, while
+        // another one may have.
         shown.value().map(<[u8]>::to_vec).ok_or(SlotProofError::Slot)
     }
 }
 
-/// A [`SlotProof`] with what leads from a snapshot header to the history. It answers nothing by
-/// itself: [`SeqProof::verify`] does.
+/// A [`SlotProof`], with the state parts that link it to a snapshot header. Its content means
+/// nothing until [`SeqProof::verify`] has accepted it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct SeqProof {
-    /// What S is the hash of.
+    /// The parts that hash to the header's state root.
     pub parts: StateParts,
-    /// The slot in the history.
+    /// The proof of the slot in the history.
     pub slot: SlotProof,
 }
 
-/// Longest canonical [`SeqProof`], in bytes.
+/// The greatest size of an encoded [`SeqProof`], in bytes.
 pub const MAX_SEQ_PROOF_BYTES: usize =
     PARTS_BYTES + 8 + 4 + 32 + 4 + HISTORY_PROOF_BYTES_MAX + 4 + PROOF_BYTES_MAX;
 
 impl SeqProof {
-    /// What became of `slot`, by a header that the caller trusts. Nothing later changes it. Cost:
-    /// some dozen hashes.
+    /// Verifies the proof against a header that the caller trusts, and returns how `slot` was
+    /// settled. The result is final. This costs a few dozen hashes.
     ///
     /// # Errors
     /// [`SlotProofError`] naming the first fault.

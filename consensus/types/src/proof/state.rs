@@ -1,4 +1,4 @@
-//! An account, and the parts of a shard's state root, in canonical bytes.
+//! The canonical encodings of an account, and of the parts that hash to a shard's state root.
 
 use crate::{Address, Amount, Digest, Domain, LogPoint, Seq, hash};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -6,19 +6,23 @@ use borsh::{BorshDeserialize, BorshSerialize};
 /// Length of an account's canonical bytes.
 pub const ACCOUNT_BYTES: usize = 16;
 
-/// An account at the cut. Bytes: balance u64, next seq u64, little endian.
+/// An account's state after a cut. It is encoded as the balance and the next seq, each a
+/// little-endian u64.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub struct Account {
-    /// Base units.
+    /// The balance, in base units.
     pub balance: Amount,
-    /// Every slot below is in a cut or void.
+    /// The seq of the account's next payment. Cuts have settled every lower seq, with a payment or
+    /// as void.
     pub next_seq: Seq,
 }
 
 impl Account {
-    /// What a cut keeps of the account at `address`. An empty one at an object's address is
-    /// deleted: it has no seq that must be remembered, and a payment that comes back must not leave
-    /// an account behind.
+    /// Returns the account that a cut stores at `address`, or `None` if the cut deletes it.
+    ///
+    /// An object's account is deleted when it is empty. Unlike a key's account, it has no seq that
+    /// must be remembered. Deleting it also ensures that no account is left behind when a payment
+    /// to an object's address is returned to its sender.
     #[must_use]
     pub fn kept_at(self, address: &Address) -> Option<Account> {
         (self.balance != Amount::ZERO || !address.is_object()).then_some(self)
@@ -28,14 +32,16 @@ impl Account {
 /// Length of the canonical [`StateParts`].
 pub(super) const PARTS_BYTES: usize = 32 + 8 + 32 + 32 + 32 + 32 + (8 + 32);
 
-/// The parts S is the hash of, in this order: accounts root 32 B · supply u64 · outbox root 32 B ·
-/// cursor root 32 B · history 32 B · objects root 32 B · end of the log (position u64, entry 32 B),
-/// integers little endian.
+/// The parts whose hash is a shard's state root, which the specification calls S.
+///
+/// They are encoded in this order, with integers in little endian: accounts root 32 B · supply u64
+/// · outbox root 32 B · cursor root 32 B · history 32 B · objects root 32 B · end of the log
+/// (position u64, entry 32 B).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct StateParts {
     /// Root hash of the account trie.
     pub accounts: Digest,
-    /// Its sum.
+    /// The sum of all balances in the account trie.
     pub supply: Amount,
     /// Root hash of the outbox trie.
     pub outbox: Digest,
@@ -50,7 +56,7 @@ pub struct StateParts {
 }
 
 impl StateParts {
-    /// S.
+    /// Returns the state root, which the snapshot header commits to.
     #[must_use]
     pub fn digest(&self) -> Digest {
         hash::hash_of(Domain::State, self)

@@ -1,24 +1,25 @@
-//! What the network has done in the last minutes. Nodes report it from memory, and nothing proves
-//! it.
+//! The RPC types that describe the network's activity in the last few minutes, as a *series* of
+//! fixed time *steps*. Nodes report these figures from memory, without proofs.
 
 use super::Readiness;
 use crate::wire::{AddressText, Decimal, Hex32, ShardWord};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Most payments, operations and objects in a reply of `smt_getActivity`, each.
+/// The greatest length of each list of payments, operations and objects in a reply of
+/// `smt_getActivity`.
 pub const LISTED_MAX: usize = 20;
-/// Length of a step of its series.
+/// The length of one step of the activity series, in milliseconds.
 pub const STEP_MS: u32 = 5_000;
-/// Most steps of its series.
+/// The greatest number of steps in the activity series.
 pub const STEPS_MAX: u16 = 60;
 
 /// Request of `smt_getActivity`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ActivityQuery {
-    /// One shard; absent for the whole network or, if that is larger, the triangle of 27 shards
-    /// that this node is in.
+    /// The shard to report on. If absent, the reply covers the whole network, or this node's
+    /// triangle of 27 shards if the network is larger.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shard: Option<ShardWord>,
 }
@@ -26,7 +27,7 @@ pub struct ActivityQuery {
 /// Reply of `smt_getActivity`. It may be a second old.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Activity {
-    /// When it was collected, microseconds since 1970.
+    /// When the figures were collected, in microseconds since 1970.
     pub time_us: Decimal<u64>,
     /// Length of a step, milliseconds.
     pub step_ms: u32,
@@ -40,26 +41,26 @@ pub struct Activity {
     pub objects: Vec<BusyObject>,
     /// The shards that have answered.
     pub shards: Vec<ShardStatus>,
-    /// The shards that have not. All other fields lack their part.
+    /// The shards that have not answered. Their activity is missing from all other fields.
     pub silent: Vec<ShardWord>,
 }
 
 /// What has happened in one step of time.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ActivityStep {
-    /// Its start, microseconds since 1970.
+    /// The start of the step, in microseconds since 1970.
     pub time_us: Decimal<u64>,
     /// Payments that have become final.
     pub payments: Decimal<u64>,
     /// Operations that have run.
     pub operations: Decimal<u64>,
-    /// Payments whose time to `final` is known. It is not if their gateway has restarted or does
-    /// not answer.
+    /// The number of payments whose time to `final` is known. That time is unknown if the payment's
+    /// gateway has restarted or does not answer.
     pub timed: Decimal<u64>,
-    /// Their mean time to `final`, microseconds.
+    /// The mean time to `final` of the `timed` payments, in microseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub final_mean_us: Option<Decimal<u64>>,
-    /// Their longest time to `final`, microseconds.
+    /// The longest time to `final` of the `timed` payments, in microseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub final_max_us: Option<Decimal<u64>>,
 }
@@ -73,15 +74,15 @@ pub struct RecentPayment {
     pub payer: AddressText,
     /// Address of the payee.
     pub payee: AddressText,
-    /// Base units.
+    /// The amount, in base units.
     pub amount: Decimal<u64>,
-    /// The stamp of its batch, microseconds since 1970.
+    /// The timestamp of the payment's batch, in microseconds since 1970.
     pub time_us: Decimal<u64>,
-    /// Its time to `final`, as in `smt_getTiming`.
+    /// The payment's time to `final` in microseconds, as in `smt_getTiming`.
     pub final_us: Decimal<u64>,
 }
 
-/// An operation that has run. `smt_getOperation` has the rest.
+/// A summary of an operation that has run. `smt_getOperation` returns the details.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RecentOperation {
     /// Id of the operation.
@@ -91,7 +92,7 @@ pub struct RecentOperation {
     /// The name of the object's program; absent if the object is gone.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// Its number in the log of the shard.
+    /// The operation's number in the log of its shard.
     pub ordinal: Decimal<u64>,
     /// Id of the method.
     pub method: u32,
@@ -101,9 +102,9 @@ pub struct RecentOperation {
     /// Address of the signer, the payer or the sender of the message. Absent for a scheduled call.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub caller: Option<AddressText>,
-    /// When it has run, microseconds since 1970.
+    /// When the operation ran, in microseconds since 1970.
     pub time_us: Decimal<u64>,
-    /// Whether it has failed.
+    /// Whether the operation failed.
     pub failed: bool,
 }
 
@@ -112,30 +113,30 @@ pub struct RecentOperation {
 pub struct BusyObject {
     /// Address of the object.
     pub object: AddressText,
-    /// The name of its program, which the author has chosen. At most 64 characters.
+    /// The name of the object's program, which its author has chosen. At most 64 characters.
     pub name: String,
-    /// Hash of its program. Absent for built-in objects.
+    /// The hash of the object's program. Absent for built-in objects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub program: Option<Hex32>,
-    /// Address of its owner. Absent for built-in objects.
+    /// The address of the object's owner. Absent for built-in objects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub owner: Option<AddressText>,
-    /// Its operations in the last five minutes. A shard counts those of up to 1024 objects in each
-    /// step.
+    /// The number of the object's operations in the last five minutes. In each step, a shard counts
+    /// the operations of up to 1024 objects.
     pub operations: Decimal<u64>,
 }
 
-/// A shard as one of its replicas sees it. Payments, operations, fuel and bytes are those of the
-/// last step that is over.
+/// A shard as one of its replicas reports it. Payments, operations, fuel and bytes refer to the
+/// last completed step.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ShardStatus {
     /// The shard.
     pub shard: ShardWord,
-    /// Its newest cut.
+    /// The epoch of the shard's newest cut.
     pub epoch: Decimal<u64>,
-    /// Whether that replica is ready.
+    /// Whether the reporting replica is ready.
     pub readiness: Readiness,
-    /// The indices of that replica and of those in the committee that it is connected to.
+    /// The indices of the reporting replica and of the committee members that it is connected to.
     pub connected: Vec<u8>,
     /// Payments that have become final.
     pub payments: Decimal<u64>,
@@ -144,25 +145,28 @@ pub struct ShardStatus {
     /// Fuel that objects have taken from the shard's budget. Absent on a closed network.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fuel: Option<Decimal<u64>>,
-    /// Bytes that they have taken from it. Absent on a closed network.
+    /// Bytes that objects have taken from the shard's budget. Absent on a closed network.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bytes: Option<Decimal<u64>>,
     /// Units of storage in use now, on a network with prices.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub units: Option<Decimal<u64>>,
-    /// Replicas against which there is evidence of any age, each counted once for each kind of it.
+    /// The number of replicas against which there is evidence, of any age. A replica counts once
+    /// for each kind of evidence against it.
     pub evidence: u32,
 }
 
 /// Reply of `smt_getTiming`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Timing {
-    /// The stamp of the payment's batch, microseconds since 1970. Absent while it is in none.
+    /// The timestamp of the payment's batch, in microseconds since 1970. Absent while the payment
+    /// is not in a batch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub time_us: Option<Decimal<u64>>,
-    /// Microseconds from its arrival at its gateway until it was final there. That includes any
-    /// wait for funds or for an earlier seq, but not the way between client and gateway. A gateway
-    /// remembers this for its last 50000 payments, until it stops.
+    /// The time from the payment's arrival at its gateway until it was final there, in
+    /// microseconds. This includes any wait for funds or for an earlier seq, but not the latency
+    /// between client and gateway. A gateway remembers the times of its last 50000 payments, until
+    /// it stops.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub final_us: Option<Decimal<u64>>,
 }

@@ -1,4 +1,4 @@
-//! Methods for operators.
+//! Requests and replies of the `admin_*` methods, which are for operators.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -32,7 +32,7 @@ pub struct Transactions {
 pub struct RefusedCount {
     /// The error kind.
     pub kind: String,
-    /// Payments since the start.
+    /// The number of payments refused for this reason since the process started.
     pub count: Decimal<u64>,
 }
 
@@ -49,17 +49,18 @@ pub struct Counters {
     pub pool: Decimal<u64>,
     /// Batches of the shard that are not settled yet.
     pub live_batches: Decimal<u64>,
-    /// Payments in these batches.
+    /// Payments in the batches that are not settled yet.
     pub live_payments: Decimal<u64>,
-    /// Slots with two known payments.
+    /// Slots (payer and seq) for which two different payments are known.
     pub contested_slots: Decimal<u64>,
     /// Payments of this shard received here, including forwarded ones.
     pub payments_received: Decimal<u64>,
-    /// The refused ones among them, by error kind. Kinds without refusals are left out.
+    /// The received payments that were refused, by error kind. Kinds without refusals are left out.
     pub payments_refused: Vec<RefusedCount>,
-    /// Payments received and not answered by the core yet, at most 16384.
+    /// The number of received payments that the node's core thread has not answered yet, at
+    /// most 16384.
     pub waiting: Decimal<u64>,
-    /// The ones among them whose signatures are not verified yet.
+    /// The waiting payments whose signatures are not verified yet.
     pub unchecked: Decimal<u64>,
 }
 
@@ -95,7 +96,7 @@ impl StagesText {
         serde_json::from_str(self.0.get())
     }
 
-    /// Length of the text.
+    /// The length of the JSON text, in bytes.
     #[must_use]
     pub fn bytes(&self) -> usize {
         self.0.get().len()

@@ -1,4 +1,4 @@
-//! What only a development network offers.
+//! Replies of the methods that only a development network offers.
 
 use crate::wire::{AddressText, Hex32, ShardWord};
 use schemars::JsonSchema;
@@ -7,13 +7,13 @@ use serde::{Deserialize, Serialize};
 /// An account that the genesis of a development network has funded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DevelopmentAccount {
-    /// Its name, such as `dev0`.
+    /// The account's name, such as `dev0`.
     pub name: String,
-    /// Its address.
+    /// The account's address.
     pub address: AddressText,
     /// Home shard.
     pub shard: ShardWord,
-    /// Its secret key, which anybody can derive from the network's seed.
+    /// The account's secret key, which anybody can derive from the network's seed.
     pub secret: Hex32,
 }
 

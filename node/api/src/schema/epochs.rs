@@ -24,16 +24,16 @@ pub struct EpochsQuery {
 /// Reply of `smt_getEpochs`. Each list is in the order of the epochs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct EpochRows {
-    /// The payments that the shard's keys and objects have made.
+    /// The payments that accounts and objects of this shard have made.
     pub payments: Vec<PaymentRow>,
     /// The payments that have arrived from other shards. Each is also among the `payments` of its
     /// payer's shard, with the same id.
     pub credits: Vec<PaymentRow>,
-    /// The seqs that were passed without a payment.
+    /// The seqs that were skipped without a payment.
     pub voids: Vec<VoidRow>,
     /// The operations that have run.
     pub operations: Vec<OperationRow>,
-    /// The events of those operations.
+    /// The events that the operations have emitted.
     pub events: Vec<EventRow>,
     /// The `epoch` of the next request. All earlier epochs are complete with this reply.
     pub next_epoch: Decimal<u64>,
@@ -45,45 +45,46 @@ pub struct EpochRows {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum PaymentKind {
-    /// A key has signed it.
+    /// The owner of a key has signed the payment.
     Signed,
-    /// An object's program has sent it.
+    /// An object's program has sent the payment.
     Object,
-    /// It is an object's reply to a payment that has taken effect. Its amount is usually 0.
+    /// An object's reply to a payment that has taken effect. Its amount is usually 0.
     Answer,
-    /// It is an object's reply to a payment that has had no effect, and takes the money back.
+    /// An object's reply to a payment that has had no effect. It returns the money.
     Refusal,
 }
 
 /// A payment as one shard has recorded it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PaymentRow {
-    /// The shard that has recorded it.
+    /// The shard that has recorded the payment.
     pub shard: ShardWord,
-    /// The epoch of that shard's cut.
+    /// The epoch of the cut that recorded the payment.
     pub epoch: Decimal<u64>,
-    /// The time of that cut, in RFC 3339 and UTC.
+    /// The time of the cut that recorded the payment, in RFC 3339 and UTC.
     pub time: String,
     /// The payment's id.
     pub id: Hex32,
-    /// Who has made it.
+    /// Who has made the payment, and why.
     pub kind: PaymentKind,
     /// The account that pays.
     pub payer: AddressText,
-    /// The payer's number for it. A reply has that of the payment which it replies to.
+    /// The payer's number for the payment. A reply has the number of the payment that it answers.
     pub seq: Decimal<u64>,
     /// The account that is paid.
     pub payee: AddressText,
-    /// Base units.
+    /// The amount, in base units.
     pub amount: Decimal<u64>,
-    /// What the payer has paid beside the amount.
+    /// The fee that the payer has paid on top of the amount.
     pub fee: Decimal<u64>,
     /// The memo. An answer has the method's result here, in CBOR, and a refusal has its kind, in
     /// UTF-8.
     pub memo: HexBytes,
 }
 
-/// A seq that a cut has passed without a payment, because its payer had signed two.
+/// A seq that a cut has skipped without a payment, because its payer had signed two payments for
+/// it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct VoidRow {
     /// The epoch of the cut.
@@ -94,25 +95,26 @@ pub struct VoidRow {
     pub seq: Decimal<u64>,
 }
 
-/// An operation that has run. The history commits to neither its gas nor its log lines, so the row
-/// does not have them.
+/// An operation that has run. The row has neither its gas nor its log lines, because the shard's
+/// history does not commit to them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OperationRow {
     /// The shard.
     pub shard: ShardWord,
-    /// The epoch of its cut.
+    /// The epoch of the cut that includes the operation.
     pub epoch: Decimal<u64>,
-    /// The time that its program has seen, in RFC 3339 and UTC.
+    /// The time that the program saw during the operation, in RFC 3339 and UTC.
     pub time: String,
-    /// Its id.
+    /// The operation's id.
     pub id: Hex32,
-    /// Its number in the shard's log.
+    /// The operation's number in the shard's log.
     pub ordinal: Decimal<u64>,
-    /// The object. It is absent for a delivery that has refused waiting messages.
+    /// The object that was called. Absent if the row is not a call, but records that the shard has
+    /// returned waiting messages to their senders.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub object: Option<AddressText>,
-    /// The key that has signed it. It is absent for a message, a reply or a scheduled call, and so
-    /// are `method` and `arguments`.
+    /// The address of the key that has signed the operation. Absent for a message, a reply or a
+    /// scheduled call, as are `method` and `arguments`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub caller: Option<AddressText>,
     /// The id of the method.
@@ -124,7 +126,7 @@ pub struct OperationRow {
     /// The method's result in CBOR, if it has succeeded.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answer: Option<HexBytes>,
-    /// The word for its failure, if it has failed.
+    /// The machine-readable name of the failure, if the operation has failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
 }
@@ -134,20 +136,20 @@ pub struct OperationRow {
 pub struct EventRow {
     /// The shard.
     pub shard: ShardWord,
-    /// The epoch of its cut.
+    /// The epoch of the cut that includes the event's operation.
     pub epoch: Decimal<u64>,
-    /// The time that its program has seen, in RFC 3339 and UTC.
+    /// The time that the program saw during the event's operation, in RFC 3339 and UTC.
     pub time: String,
-    /// The id of its operation.
+    /// The id of the operation that emitted the event.
     pub operation: Hex32,
-    /// The ordinal of its operation.
+    /// The ordinal of the operation that emitted the event.
     pub ordinal: Decimal<u64>,
-    /// Its number among the events of that operation, from 0.
+    /// The event's number among the events of its operation, from 0.
     pub number: u32,
-    /// The object that has emitted it.
+    /// The object that emitted the event.
     pub object: AddressText,
-    /// Its name.
+    /// The event's name.
     pub name: String,
-    /// Its value, in CBOR.
+    /// The event's value, in CBOR.
     pub value: HexBytes,
 }

@@ -11,21 +11,21 @@ use serde::{Deserialize, Serialize};
 pub struct GasInfo {
     /// Address of the object or key.
     pub address: AddressText,
-    /// Whose balance and rates these are. That is the address itself, unless it is an object that
-    /// uses the gas of its first ancestor.
+    /// The address that the balance and the rates belong to. This is `address` itself, unless that
+    /// is an object which uses the gas of its first ancestor.
     pub sponsor: AddressText,
     /// The gas that is left.
     pub balance: Decimal<u64>,
-    /// Guests cannot take the balance below this.
+    /// The part of the balance that guests' calls cannot use.
     pub kept: Decimal<u64>,
-    /// The gas that an object spends on each member in a second, at most. 0 for a key.
+    /// The most gas per second that the object spends on each member. It is 0 for a key.
     pub member_rate: Decimal<u64>,
-    /// The same for all its guests together.
+    /// The most gas per second that the object spends on all its guests together.
     pub guests_rate: Decimal<u64>,
     /// The most that a guest's call may cost now. Guests' calls are accepted only while this is at
     /// least 64,000,000.
     pub guests_allowance: Decimal<u64>,
-    /// Whether some of the object's scheduled calls wait for a refill.
+    /// Whether some of the object's scheduled calls are waiting for more gas.
     pub waits_for_gas: bool,
 }
 
@@ -53,15 +53,15 @@ pub struct Simulation {
     /// The error, if it would fail.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<RpcError>,
-    /// The fuel that it has used.
+    /// The fuel that the simulated call has used.
     pub fuel: Decimal<u64>,
-    /// The gas that it would cost on a network with prices, as the first operation of a lane. Later
-    /// ones cost a little less.
+    /// The gas that the call would cost on a network with prices, as the first operation of a lane.
+    /// Later operations of a lane cost a little less.
     pub gas: Decimal<u64>,
-    /// What that gas costs in base units, rounded up. Absent on a network without prices.
+    /// The price of `gas` in base units, rounded up. Absent on a network without prices.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub price: Option<Decimal<u64>>,
-    /// The state includes all operations up to this ordinal.
+    /// The simulation ran on the state after all operations up to this ordinal.
     pub ordinal: Decimal<u64>,
 }
 
@@ -69,7 +69,7 @@ pub struct Simulation {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Payer {
-    /// The object sponsors the call. Records leave this value out.
+    /// The object sponsors the call. This is the default, which operation records leave out.
     Object,
     /// The caller pays with the gas of its key.
     Caller,

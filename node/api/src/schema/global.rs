@@ -19,17 +19,17 @@ pub struct ProofStatus {
     /// Why this node has no proof, for people; absent if it has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// Sum of the epochs of all shards in its newest proof.
+    /// The sum of the epochs of all shards in this node's newest proof.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epochs: Option<Decimal<u128>>,
-    /// Time of the oldest header in that proof, microseconds since 1970. Absent while that is a
-    /// header of the genesis.
+    /// The time of the oldest header in this node's newest proof, in microseconds since 1970.
+    /// Absent while the oldest header is from genesis.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub time_us: Option<Decimal<u64>>,
-    /// Proofs that it has accepted from provers since its start. Those from other replicas do not
-    /// count.
+    /// The number of proofs that this node has accepted from provers since it started. Proofs from
+    /// other replicas do not count.
     pub submitted: Decimal<u64>,
-    /// When it has accepted the last of them, microseconds since 1970.
+    /// When this node last accepted a proof from a prover, in microseconds since 1970.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub submitted_us: Option<Decimal<u64>>,
 }
@@ -40,8 +40,8 @@ pub struct ProofStatus {
 pub struct TriangleProofQuery {
     /// The triangle; `root` is the whole network.
     pub triangle: ShardWord,
-    /// The reply is the last proof up to this round, or else the first one after it. Default: the
-    /// newest proof.
+    /// Requests the last proof up to this round or, if there is none, the first one after it. By
+    /// default, the reply is the newest proof.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub round: Option<Decimal<u64>>,
 }
@@ -53,8 +53,8 @@ pub struct TriangleProofQuery {
 pub struct TriangleProof {
     /// The triangle; `root` is the whole network.
     pub triangle: ShardWord,
-    /// The proof round in which it stands for the triangle. A network that one `Step` covers
-    /// ignores it, and replies with 0.
+    /// The proof round for which this proof represents the triangle. A network that fits into one
+    /// `Step` ignores the round, and replies with 0.
     pub round: Decimal<u64>,
     /// The Groth16 proof, 128 bytes.
     pub proof: HexBytes,
@@ -67,7 +67,7 @@ pub struct TriangleProof {
 /// Reply of `smt_submitTriangleProof`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SubmittedProof {
-    /// False if the node already has this proof for the round, or one that it does not improve on.
+    /// False if the node already has this proof for the round, or one that is at least as good.
     pub accepted: bool,
 }
 
@@ -93,10 +93,10 @@ pub struct StatePartsReply {
 /// Reply of `smt_getPaymentProof`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PaymentProof {
-    /// Epoch of the cut of the payer's shard that has the payment.
+    /// The epoch of the payer's shard whose cut includes the payment.
     pub epoch: Decimal<u64>,
-    /// The newest global proof with this payment's path from the proven root, at most 4 KB: a file
-    /// for `smt-node light verify`.
+    /// A file of at most 4 KB for `smt-node light verify`: the newest global proof, with the path
+    /// from the proven root to this payment.
     pub light: HexBytes,
 }
 
@@ -108,7 +108,7 @@ pub struct LinkQuery {
     pub shard: ShardWord,
     /// The shard's epoch in the earlier proof file.
     pub from: Decimal<u64>,
-    /// Its epoch in the later one; at least `from`.
+    /// The shard's epoch in the later proof file. It must be at least `from`.
     pub to: Decimal<u64>,
 }
 

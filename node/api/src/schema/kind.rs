@@ -7,11 +7,11 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum NetworkKind {
-    /// Anybody can derive its keys. Addresses begin with `smtdev1`.
+    /// Anybody can derive the network's keys. Addresses begin with `smtdev1`.
     Development,
-    /// Its keys are secret, and its money is worthless. Addresses begin with `smttest1`.
+    /// The network's keys are secret, and its money is worthless. Addresses begin with `smttest1`.
     Test,
-    /// Its keys are secret, and its money is real. Addresses begin with `smt1`.
+    /// The network's keys are secret, and its money is real. Addresses begin with `smt1`.
     Value,
 }
 

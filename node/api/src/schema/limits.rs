@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 /// genesis.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LimitsInfo {
-    /// Fuel that all objects of a shard use together in a second.
+    /// The fuel that all objects of a shard may use together per second.
     pub fuel_per_second: Decimal<u64>,
-    /// Bytes that their calls store in a second.
+    /// The bytes that all objects of a shard may store together per second.
     pub bytes_per_second: Decimal<u64>,
-    /// Absent if payments and storage are free.
+    /// The prices. Absent if payments and storage are free.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub prices: Option<PricesInfo>,
 }
@@ -20,7 +20,7 @@ pub struct LimitsInfo {
 /// What a network charges, in base units.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PricesInfo {
-    /// What each payment costs its payer beside the amount.
+    /// The fee that each payment costs its payer on top of the amount.
     pub fee: Decimal<u64>,
     /// The gas that costs as much as one fee.
     pub gas_per_fee: Decimal<u64>,
@@ -31,6 +31,6 @@ pub struct PricesInfo {
     pub unit_price: Decimal<u64>,
     /// Units of storage that a shard has.
     pub units_max: u32,
-    /// Bytes of a unit.
+    /// The size of one unit of storage, in bytes.
     pub unit_bytes: u32,
 }

@@ -1,4 +1,6 @@
-//! Logins and wills.
+//! Requests and replies for logins and wills. With a *login*, a client proves its key to an
+//! endpoint. A *will* is a signed operation that the node submits when the client's connection
+//! ends.
 
 use crate::check::Check;
 use crate::wire::HexBytes;
@@ -28,8 +30,8 @@ pub struct Will {
     /// A name of your choice, 1 to 64 bytes. The will replaces the connection's will of the same
     /// name.
     pub name: String,
-    /// The canonical bytes of the signed operation, at most 1024. Without them, the will is
-    /// withdrawn.
+    /// The canonical bytes of the signed operation, at most 1024. Leave this out to withdraw the
+    /// will.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub operation: Option<HexBytes>,
 }

@@ -1,4 +1,4 @@
-//! Methods for shared objects.
+//! Requests and replies of the methods for shared objects.
 
 use super::gas::Payer;
 use crate::error::RpcError;
@@ -34,7 +34,8 @@ pub struct OperationResult {
     pub id: Hex32,
     /// Home shard of the object.
     pub shard: ShardWord,
-    /// Its number in the log of the shard. Operations run in the order of their ordinals.
+    /// The operation's number in the log of its shard. Operations run in the order of their
+    /// ordinals.
     pub ordinal: Decimal<u64>,
     /// The method's return value, in CBOR.
     pub answer: HexBytes,
@@ -61,7 +62,8 @@ pub struct OperationQuery {
 pub struct OrdinalQuery {
     /// The operation's number in the log of its shard.
     pub ordinal: Decimal<u64>,
-    /// That shard. Default: the first one that has an operation with this number.
+    /// The shard whose log is meant. By default, the first shard that has an operation with this
+    /// ordinal.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shard: Option<ShardWord>,
 }
@@ -75,8 +77,8 @@ pub struct OperationsQuery {
     /// The first ordinal wanted. Default 0, the first operation ever.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<Decimal<u64>>,
-    /// Asks for the operations below this ordinal, newest first. 18446744073709551615 begins with
-    /// the newest.
+    /// Requests the operations below this ordinal, newest first. Use 18446744073709551615 to begin
+    /// with the newest.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub before: Option<Decimal<u64>>,
     /// Number of operations, 1 to 100. Default 100.
@@ -91,9 +93,9 @@ pub struct OperationRecord {
     pub id: Hex32,
     /// Address of the object.
     pub object: AddressText,
-    /// Its number in the log of the shard.
+    /// The operation's number in the log of its shard.
     pub ordinal: Decimal<u64>,
-    /// What has caused it.
+    /// What caused the operation.
     pub origin: Origin,
     /// Address of the signer, of the sender of the message or reply, or of the calling object. For
     /// a scheduled call, the object itself.
@@ -101,7 +103,8 @@ pub struct OperationRecord {
     /// The lane of a signed operation.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lane: Option<Decimal<u64>>,
-    /// Its number in its lane. For an unsigned operation, its number in the object's queue.
+    /// The operation's number in its lane. For an unsigned operation, its number in the object's
+    /// queue.
     pub seq: Decimal<u64>,
     /// Id of the method.
     pub method: u32,
@@ -112,10 +115,10 @@ pub struct OperationRecord {
     /// The method's return value, if the operation succeeded.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answer: Option<HexBytes>,
-    /// The error, if it failed. A failed operation changes nothing.
+    /// The error, if the operation failed. A failed operation changes nothing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<RpcError>,
-    /// Epoch of the cut that has it.
+    /// The epoch of the cut that includes the operation.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<Decimal<u64>>,
     /// Events that the program has emitted.
@@ -124,17 +127,19 @@ pub struct OperationRecord {
     /// Lines that the program logged.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub log: Option<Vec<String>>,
-    /// Id of the payment or message that has caused it, or that its reply answers.
+    /// The id of the payment or message that caused the operation. If a reply caused it, the id of
+    /// the message that the reply answers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<Hex32>,
     /// The money that has come with the message or reply.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub amount: Option<Decimal<u64>>,
-    /// Payments, messages and replies that it has sent, in order. They leave with its cut.
+    /// The payments, messages and replies that the operation has sent, in order. They leave the
+    /// shard with the cut that includes the operation.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sent: Option<Vec<Sent>>,
-    /// The gas that it has cost, including its postage and what was prepaid. Absent on a network
-    /// without prices, and for the origin `call`.
+    /// The gas that the operation has cost, including the postage of its messages and any prepaid
+    /// gas. Absent on a network without prices, and for the origin `call`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub gas: Option<Decimal<u64>>,
     /// `caller` if a signed operation names its caller as the payer; otherwise absent.
@@ -143,7 +148,7 @@ pub struct OperationRecord {
 }
 
 impl OperationRecord {
-    /// Bytes of all its parts that a program can make long, about.
+    /// Estimates the size in bytes of the parts of this record that a program can make long.
     #[must_use]
     pub fn bytes(&self) -> usize {
         let events = self
@@ -164,32 +169,33 @@ impl OperationRecord {
 )]
 #[serde(rename_all = "snake_case")]
 pub enum Origin {
-    /// A caller has signed it.
+    /// A caller has signed the operation.
     Signed,
     /// A plain payment to the object. If the operation has failed, the money goes back.
     Payment,
-    /// A message that names a method, from an object or with the money of a key. If the operation
-    /// has failed, the money goes back.
+    /// A message that calls a method, sent by an object or attached to a key's payment. If the
+    /// operation has failed, the money goes back.
     Message,
     /// The reply to a message of this object. If the operation has failed, the reply stays pending.
     Reply,
-    /// It has begun at another object, and has called or created this one. The record has only this
-    /// object's events, and neither arguments nor an answer.
+    /// The operation began at another object, and called or created this one. The record has only
+    /// this object's events, and neither arguments nor an answer.
     Call,
-    /// The object has scheduled it.
+    /// The object has scheduled the call.
     Schedule,
 }
 
 /// A payment, message or reply of an object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Sent {
-    /// Its id in account histories. `smt_getTransaction` finds only signed payments.
+    /// The id under which account histories list it. `smt_getTransaction` does not find this id,
+    /// because it knows only signed payments.
     pub id: Hex32,
-    /// The operation's object, or one that it has called.
+    /// The sender: the operation's object, or an object that it has called.
     pub from: AddressText,
     /// The payee, or the object that gets the message.
     pub to: AddressText,
-    /// Base units.
+    /// The amount, in base units.
     pub amount: Decimal<u64>,
     /// The method that a message calls.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -203,9 +209,9 @@ pub struct Sent {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OutcomeQuery {
-    /// Id of a key's payment.
+    /// The id of a payment that a key has signed.
     pub id: Hex32,
-    /// Address of the object that it pays.
+    /// The address of the object that the payment goes to.
     pub object: AddressText,
     /// How long to wait, in milliseconds, at most 60000. Default 5000. After that, the error is
     /// `timeout`.
@@ -219,7 +225,7 @@ pub struct MessageOutcome {
     /// The method's return value in CBOR, if the object has accepted the payment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answer: Option<HexBytes>,
-    /// Why it has not. The money is then on its way back.
+    /// Why the object has refused the payment. The money is then on its way back.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refusal: Option<Refusal>,
     /// The [history receipt](formats.md#history-receipt) of the reply, which proves all of this.
@@ -229,7 +235,7 @@ pub struct MessageOutcome {
 /// Why a message has had no effect.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Refusal {
-    /// The program's word, or [one of the
+    /// The program's own name for the reason, or [one of the
     /// network's](../build/money-and-messages.md#when-a-message-fails).
     pub kind: String,
     /// An explanation for people.
@@ -240,14 +246,15 @@ pub struct Refusal {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RecordQuery {
-    /// Id of an operation, or of an entry in an account's history that no key of this shard has
-    /// signed.
+    /// The id of an operation, or of an entry in an account's history. The entry must not be a
+    /// payment that was signed by a key of this shard.
     pub id: Hex32,
-    /// Address of the operation's object, or of that account.
+    /// The address of the operation's object, or of the account whose history has the entry.
     pub address: AddressText,
 }
 
-/// A reply whose method has failed. Anybody can run it again with an operation: method 4294967072,
+/// The reply to one of the object's messages, which the object's program has failed to handle.
+/// Anybody can make the program try again, with an operation that has the method 4294967072 and the
 /// arguments `[number]`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct FailedReply {
@@ -257,20 +264,20 @@ pub struct FailedReply {
     pub to: AddressText,
     /// Id of the method that has failed.
     pub method: u32,
-    /// The word for its failure.
+    /// The machine-readable name of the failure.
     pub kind: String,
-    /// Ordinal of its first run.
+    /// The ordinal at which the reply first ran.
     pub ordinal: Decimal<u64>,
 }
 
 /// An event that a program has emitted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ObjectEvent {
-    /// The object that has emitted it: that of the operation, or one that it has called.
+    /// The object that emitted the event: the operation's object, or an object that it has called.
     pub object: AddressText,
-    /// Its name.
+    /// The event's name.
     pub name: String,
-    /// Its value in CBOR.
+    /// The event's value, in CBOR.
     pub value: HexBytes,
 }
 
@@ -279,8 +286,9 @@ pub struct ObjectEvent {
 pub struct Operations {
     /// Operations of the object, in order; with `before`, newest first.
     pub operations: Vec<OperationRecord>,
-    /// The ordinal to continue from. If it is the `from` of the request, there is nothing new yet.
-    /// With `before`, it is the `before` of the next page, or 0 if the node has nothing older.
+    /// The `from` for the next request. If it equals this request's `from`, there is nothing new
+    /// yet. If the request had `before`, this is the `before` for the next page, or 0 if the node
+    /// has nothing older.
     pub next: Decimal<u64>,
 }
 
@@ -311,8 +319,9 @@ pub struct ReadObject {
     /// How fresh the state must be. Default `live`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub read: Option<ReadMode>,
-    /// The ordinal of an earlier answer, so that the client never reads an older state. If this
-    /// replica has not run that operation within a second, the error is `behind`.
+    /// The ordinal of an earlier answer. The read then reflects at least the operations up to this
+    /// ordinal, so a client never sees an older state than before. If this replica has not run that
+    /// operation within a second, the error is `behind`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after: Option<Decimal<u64>>,
 }
@@ -334,7 +343,7 @@ pub struct AnswerEvent {
     /// The method's return value.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answer: Option<HexBytes>,
-    /// Why it has failed.
+    /// The error, if the getter has failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<RpcError>,
 }
@@ -352,36 +361,37 @@ pub struct ObjectQuery {
 pub struct ObjectInfo {
     /// Address of the object.
     pub object: AddressText,
-    /// Its interface, as JSON text: name, state and methods with their types. [Host
-    /// functions](host-functions.md) explains it.
+    /// The object's interface as JSON text: its name, state and methods, with their types. [Host
+    /// functions](host-functions.md) explains the format.
     pub description: String,
-    /// What its program can spend, in base units. Its account also holds money on its way in or
-    /// out.
+    /// The money that the object's program can spend, in base units. The object's account also
+    /// holds money that is on its way in or out.
     pub balance: Decimal<u64>,
     /// Number of pending scheduled calls.
     pub scheduled: u32,
-    /// Number of its messages whose replies have not run, or have failed.
+    /// The number of the object's messages whose replies have not run yet, or have failed.
     pub pending: u32,
-    /// The first 20 replies whose methods have failed, among its oldest 10,000 pending messages.
+    /// The first 20 replies that the object's program has failed to handle. Only the object's
+    /// oldest 10,000 pending messages are searched.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failed_replies: Option<Vec<FailedReply>>,
-    /// Whether its program can never be replaced. If not, its owner can take its money by an
-    /// upgrade.
+    /// Whether the object's program can never be replaced. The owner of an object that is not
+    /// sealed can take its money by upgrading it.
     pub sealed: bool,
-    /// Hash of its program. Absent for built-in objects.
+    /// The hash of the object's program. Absent for built-in objects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub program: Option<Hex32>,
-    /// Address of its owner. Absent for built-in objects.
+    /// The address of the object's owner. Absent for built-in objects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub owner: Option<AddressText>,
-    /// Hash of the program that it is being upgraded to.
+    /// The hash of the program that the object is being upgraded to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub upgrade: Option<Hex32>,
-    /// Why its last upgrade has failed.
+    /// Why the object's last upgrade failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub upgrade_error: Option<String>,
-    /// Its scheduled call that has failed last. Absent once a scheduled call of that method has
-    /// succeeded.
+    /// The object's most recently failed scheduled call. Absent once a scheduled call of that
+    /// method has succeeded.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub schedule_error: Option<ScheduleError>,
 }
@@ -389,15 +399,15 @@ pub struct ObjectInfo {
 /// A scheduled call that has failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ScheduleError {
-    /// Id of its method.
+    /// The id of the method that is called.
     pub method: u32,
-    /// How often it has failed in a row.
+    /// How many times in a row the call has failed.
     pub failures: u32,
-    /// Ordinal of its last run.
+    /// The ordinal of the call's last run.
     pub ordinal: Decimal<u64>,
-    /// Why that has failed.
+    /// Why the last run failed.
     pub error: RpcError,
-    /// When it runs again, in microseconds since 1970. Absent if it does not repeat.
+    /// When the call runs again, in microseconds since 1970. Absent if it does not repeat.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_us: Option<Decimal<u64>>,
 }
@@ -405,26 +415,26 @@ pub struct ScheduleError {
 /// A call that an object has scheduled.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ScheduledCall {
-    /// The number by which the program can cancel it.
+    /// The number by which the program can cancel the call.
     pub id: Decimal<u64>,
-    /// Id of its method.
+    /// The id of the method that is called.
     pub method: u32,
     /// The arguments.
     pub arguments: HexBytes,
-    /// When it runs next, microseconds since 1970.
+    /// When the call runs next, in microseconds since 1970.
     pub due_us: Decimal<u64>,
-    /// Its period in microseconds, if it repeats.
+    /// The call's period in microseconds, if it repeats.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub every_us: Option<Decimal<u64>>,
-    /// How often it has failed in a row.
+    /// How many times in a row the call has failed.
     pub failures: u32,
 }
 
 /// Reply of `smt_getScheduledCalls`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ScheduledCalls {
-    /// The next calls, soonest first: at most 100, and about a megabyte. `smt_getObject` has the
-    /// number of all.
+    /// The next calls, soonest first: at most 100, and at most about a megabyte. `smt_getObject`
+    /// returns the total number.
     pub calls: Vec<ScheduledCall>,
 }
 
@@ -465,7 +475,8 @@ pub struct ObjectStateQuery {
     /// Only the entries whose keys begin with these bytes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub prefix: Option<HexBytes>,
-    /// Most entries, 1 to 10000. Default: as many as fit into a page.
+    /// The greatest number of entries to return, 1 to 10000. By default, as many as fit into a
+    /// page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
     /// Whether the greatest key comes first. Default `false`.
@@ -474,7 +485,8 @@ pub struct ObjectStateQuery {
 }
 
 impl ObjectStateQuery {
-    /// A full page of all entries, in the order of their keys.
+    /// Requests a full page of the object's entries after the key `after`, in ascending order of
+    /// key.
     #[must_use]
     pub fn page(object: AddressText, after: Option<HexBytes>) -> Self {
         ObjectStateQuery { object, after, prefix: None, limit: None, descending: None }
@@ -484,17 +496,18 @@ impl ObjectStateQuery {
 /// An entry of an object's state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct StateEntry {
-    /// Its key: the field's name, a zero byte, and the number of a list's item or the ordered key
-    /// of a table's row.
+    /// The entry's key. It begins with the name of a field of the object's state and a zero byte.
+    /// For a list, the item's number follows. For a table, the row's key follows, in an encoding
+    /// that preserves its order.
     pub key: HexBytes,
-    /// Its value in CBOR.
+    /// The entry's value, in CBOR.
     pub value: HexBytes,
 }
 
 /// Reply of `smt_getObjectState`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ObjectState {
-    /// Entries in the order of their keys, about a megabyte. None if there are no more.
+    /// The entries in the order of their keys, up to about a megabyte. Empty if there are no more.
     pub entries: Vec<StateEntry>,
     /// The state includes all operations up to this ordinal.
     pub ordinal: Decimal<u64>,
@@ -513,12 +526,12 @@ pub struct ReplayQuery {
 /// An entry that an operation has read or changed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Touched {
-    /// Its key.
+    /// The entry's key.
     pub key: HexBytes,
-    /// Its value before the operation; absent if there was none.
+    /// The entry's value before the operation. Absent if there was none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub before: Option<HexBytes>,
-    /// Its value after the operation; absent if there is none.
+    /// The entry's value after the operation. Absent if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after: Option<HexBytes>,
 }
@@ -528,9 +541,9 @@ pub struct Touched {
 pub struct Replayed {
     /// The operation.
     pub operation: OperationRecord,
-    /// Fuel that it has used.
+    /// The fuel that the operation has used.
     pub fuel: Decimal<u64>,
-    /// Entries that it has read or changed, in the order of their keys.
+    /// The entries that the operation has read or changed, in the order of their keys.
     pub touched: Vec<Touched>,
 }
 
@@ -540,6 +553,7 @@ pub struct Replayed {
 pub struct ObjectProofQuery {
     /// Address of the object.
     pub object: AddressText,
-    /// The key in its state. The built-in table keeps texts under the bytes of their keys.
+    /// The key in the object's state. The built-in table stores each text under the bytes of its
+    /// key.
     pub key: HexBytes,
 }

@@ -43,7 +43,7 @@ fn check_timeout(timeout_ms: Option<u32>) -> Result<(), String> {
 macro_rules! waits {
     ($($ty:ty),*) => {$(
         impl $ty {
-            /// The stage to wait for.
+            /// Returns the stage to wait for, which is `final` by default.
             #[must_use]
             pub fn wait_for(&self) -> WaitFor {
                 self.wait.unwrap_or(WaitFor::Final)
@@ -56,7 +56,7 @@ waits!(schema::SubmitTransaction, schema::SubmitTransactions, schema::Faucet);
 macro_rules! timeouts {
     ($($ty:ty),*) => {$(
         impl $ty {
-            /// How long to wait.
+            /// Returns how long to wait, using the default if the request has no timeout.
             #[must_use]
             pub fn timeout(&self) -> Duration {
                 Duration::from_millis(u64::from(self.timeout_ms.unwrap_or(TIMEOUT_MS_DEFAULT)))
@@ -121,7 +121,7 @@ impl Check for schema::Faucet {
 }
 
 impl schema::AccountHistory {
-    /// Number of entries.
+    /// Returns the requested number of entries, or the default.
     #[must_use]
     pub fn page_size(&self) -> u32 {
         self.limit.unwrap_or(HISTORY_LIMIT_MAX)
@@ -155,7 +155,7 @@ impl Check for schema::SimulateQuery {
 }
 
 impl schema::OperationsQuery {
-    /// Number of operations.
+    /// Returns the requested number of operations, or the default.
     #[must_use]
     pub fn page_size(&self) -> u32 {
         self.limit.unwrap_or(OPERATIONS_LIMIT_MAX)

@@ -1,17 +1,19 @@
-//! The seats of a shard, and the changes that its operators approve.
+//! The reply of `smt_getSeats`: the *seats* of a shard, which are the positions in its committee,
+//! and the changes that their operators approve.
 
 use crate::wire::{Decimal, Hex32, ShardWord};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use smt_types::Budgets;
 
-/// A change of a shard: `replica` and `key`, or `rules`, or `budgets`.
+/// A change of a shard's seats, rules or budgets. It has either `replica` and `key`, or `rules`, or
+/// `budgets`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Change {
     /// The seat that gets new keys.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replica: Option<u8>,
-    /// Its new ed25519 key.
+    /// The seat's new ed25519 key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key: Option<Hex32>,
     /// The new rules.
@@ -27,9 +29,9 @@ pub struct Change {
 pub struct BudgetsInfo {
     /// How often the budgets have been changed; 0 for those of the genesis.
     pub number: u32,
-    /// The fuel that they may use in a second.
+    /// The fuel that all objects may use per second.
     pub fuel_per_second: Decimal<u64>,
-    /// The bytes that their calls may store in a second.
+    /// The bytes that all objects may store per second.
     pub bytes_per_second: Decimal<u64>,
 }
 
@@ -52,41 +54,41 @@ impl From<BudgetsInfo> for Budgets {
 /// A seat of a committee.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Seat {
-    /// Its index.
+    /// The seat's index in the committee.
     pub replica: u8,
-    /// Its ed25519 key.
+    /// The seat's ed25519 key.
     pub key: Hex32,
-    /// Its operator's name in this node's address book. Absent once the seat has new keys, because
-    /// the book describes the genesis.
+    /// The name of the seat's operator in this node's address book. Absent once the seat has new
+    /// keys, because the address book describes the genesis.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub operator: Option<String>,
-    /// The first epoch of that key.
+    /// The first epoch in which the seat had its current key.
     pub since: Decimal<u64>,
-    /// Its earlier keys, the oldest first. They can never be used again.
+    /// The seat's earlier keys, oldest first. They can never be used again.
     pub former: Vec<Hex32>,
-    /// The changes that its newest report approves.
+    /// The changes that the seat's newest report approves.
     pub approves: Vec<Change>,
     /// The kinds of evidence that this node has against the seat, under any of its keys.
     pub evidence: Vec<String>,
-    /// Whether it has signed within the last 10 seconds, or five epochs if those are longer. Absent
-    /// at a follower, which cannot tell.
+    /// Whether the seat has signed within the last 10 seconds, or the last five epochs if that is
+    /// longer. Absent at a follower, which cannot tell.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub signs: Option<bool>,
-    /// Milliseconds since this node last got a report that the seat has signed. Absent if it has
-    /// got none under this committee since its start. A seat signs once an epoch, and repeats that
-    /// while its shard lacks a quorum.
+    /// Milliseconds since this node last received a report that the seat has signed. Absent if the
+    /// node has received none under the current committee since it started. A seat signs one report
+    /// per epoch, and repeats it while its shard lacks a quorum.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub silent_ms: Option<Decimal<u64>>,
 }
 
-/// An approval of this node's operator.
+/// A change that this node's operator has approved.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OwnApproval {
     /// The change.
     pub change: Change,
-    /// The epoch in which it expires.
+    /// The epoch in which the approval expires.
     pub lapses: Decimal<u64>,
-    /// A readable explanation of why this node's reports do not include it yet.
+    /// Why this node's reports do not include the approval yet, for people.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waits: Option<String>,
 }
@@ -94,11 +96,11 @@ pub struct OwnApproval {
 /// A node that is waiting to take a seat with its keys. Any node can be a candidate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SeatCandidate {
-    /// The seat.
+    /// The seat that the candidate wants to take.
     pub replica: u8,
-    /// Its ed25519 key.
+    /// The candidate's ed25519 key.
     pub key: Hex32,
-    /// The newest cut that it claims to have.
+    /// The epoch of the newest cut that the candidate claims to have.
     pub epoch: Decimal<u64>,
 }
 
@@ -107,15 +109,15 @@ pub struct SeatCandidate {
 pub struct Seats {
     /// This node's shard.
     pub shard: ShardWord,
-    /// Its newest cut.
+    /// The epoch of the shard's newest cut.
     pub epoch: Decimal<u64>,
-    /// The first epoch of its committee.
+    /// The first epoch of the shard's current committee.
     pub since: Decimal<u64>,
-    /// Its rules.
+    /// The shard's current rules.
     pub rules: u16,
     /// The newest rules that this node's release knows.
     pub rules_known: u16,
-    /// Its budgets.
+    /// The shard's current budgets.
     pub budgets: BudgetsInfo,
     /// The seats.
     pub seats: Vec<Seat>,

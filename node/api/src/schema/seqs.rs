@@ -1,11 +1,12 @@
-//! What became of a payer's seqs.
+//! The request and reply of `smt_getPayerReceipts`, which proves how each of a payer's seqs was
+//! used.
 
 use super::SeqProof;
 use crate::wire::{AddressText, Decimal, HexBytes};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Most receipts in a reply of `smt_getPayerReceipts`.
+/// The greatest number of receipts in a reply of `smt_getPayerReceipts`.
 pub const RECEIPTS_LIMIT_MAX: u32 = 64;
 
 /// Request of `smt_getPayerReceipts`.
@@ -14,15 +15,15 @@ pub const RECEIPTS_LIMIT_MAX: u32 = 64;
 pub struct PayerReceiptsQuery {
     /// The payer.
     pub address: AddressText,
-    /// The reply begins with the seq below this one.
+    /// The reply begins with the seq `before` − 1.
     pub before: Decimal<u64>,
-    /// Most receipts in the reply, from 1 to 64; by default 64.
+    /// The greatest number of receipts to return, from 1 to 64. The default is 64.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
 }
 
 impl PayerReceiptsQuery {
-    /// Most receipts in the reply.
+    /// Returns the requested number of receipts, or the default.
     #[must_use]
     pub fn page_size(&self) -> u32 {
         self.limit.unwrap_or(RECEIPTS_LIMIT_MAX)
@@ -32,10 +33,10 @@ impl PayerReceiptsQuery {
 /// Reply of `smt_getPayerReceipts`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PayerReceipts {
-    /// The receipts of consecutive seqs, downwards. A short list does not mean that there are no
-    /// more: ask again from where it ends.
+    /// The receipts of consecutive seqs, in descending order. A short list does not mean that there
+    /// are no more, so request the next page from where it ends.
     pub receipts: Vec<HexBytes>,
-    /// If the first seq is void, `receipts` is empty and this proves it.
+    /// The proof that the first requested seq is void, if it is. `receipts` is then empty.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub void: Option<SeqProof>,
 }

@@ -4,7 +4,7 @@ use crate::wire::{AddressText, Decimal, Hex32};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Most programs that a reply of `smt_getQuota` lists.
+/// The greatest number of programs that a reply of `smt_getQuota` lists.
 pub const QUOTA_PROGRAMS_MAX: usize = 100;
 
 /// Reply of `smt_getQuota`.
@@ -12,13 +12,14 @@ pub const QUOTA_PROGRAMS_MAX: usize = 100;
 pub struct QuotaInfo {
     /// Address of the object or key.
     pub address: AddressText,
-    /// Units of storage that were bought for it. Always 0 on a network without prices.
+    /// The units of storage that were bought for the object or key. Always 0 on a network without
+    /// prices.
     pub units: u32,
-    /// What the registry holds for these units, in base units.
+    /// The deposit that the registry holds for these units, in base units.
     pub deposit: Decimal<u64>,
-    /// Bytes that it uses.
+    /// The bytes that the object or key uses.
     pub used_bytes: Decimal<u64>,
-    /// Bytes that it may use.
+    /// The bytes that the object or key may use.
     pub capacity_bytes: Decimal<u64>,
     /// Units of all quotas in the shard.
     pub units_in_use: u32,

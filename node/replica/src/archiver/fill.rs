@@ -1,7 +1,8 @@
-//! Fetches the epochs that neither the store nor the archive has.
+//! Fetches the epochs that neither the store nor the archive has. They come as *segments*, the
+//! archive's files, from peers or from web mirrors.
 //!
-//! It works from the newest gap backwards. So histories grow without holes, and each segment ends
-//! at a header that this node knows already.
+//! The task works backwards from the newest gap. So the history grows without holes, and each
+//! fetched segment ends at a header that this node already knows.
 
 use crate::disk_space::free_bytes;
 use crate::handle::ReplicaHandle;
@@ -20,17 +21,20 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinHandle;
 use tracing::{debug, info, warn};
 
-/// The time between two looks for gaps. It doubles while no source has them.
+/// The interval between checks for gaps. The wait before retrying doubles while no source can fill
+/// them.
 const PAUSE: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(64);
 
-/// When the pause has grown to this, a gap is reported in the log.
+/// A gap is reported in the log when the doubling wait between retries reaches this value.
 const PAUSE_OF_WARNING: Duration = Duration::from_secs(16);
 
-/// The time limit for a peer's answer. A peer serves one follower at a time.
-const PATIENCE: Duration = Duration::from_secs(20);
+/// The time limit for a peer's answer. It allows for waiting, because a peer serves one follower at
+/// a time.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// A download that takes longer goes on in the background while the other sources are asked.
+/// A download that takes longer than this continues in the background while the other sources are
+/// tried.
 const SLOW: Duration = Duration::from_secs(30);
 
 /// The time between two reports of progress in the log.
@@ -52,8 +56,8 @@ impl Source {
     }
 }
 
-/// For each source by name: how long its last download has taken, and that download if it was too
-/// slow to wait for.
+/// Maps each source's name to the duration of its last download, and to that download's task if it
+/// was left running in the background.
 type Attempts = BTreeMap<String, (Duration, Option<Copying>)>;
 
 /// A download, which returns the epochs that it has added.
@@ -106,8 +110,8 @@ impl Filler {
         }
     }
 
-    /// Adds one segment of the newest gap that any source can fill. The source that was fastest
-    /// last time is asked first.
+    /// Adds one segment from the newest gap that any source can fill. Sources are tried in the
+    /// order of how fast they were last time.
     async fn fill_one(&self, gaps: &[Span], attempts: &mut Attempts) -> Result<(), String> {
         tokio::task::block_in_place(|| self.check_room())?;
         let replicas = self.peer_book.among(self.handle.swarm().connected());
@@ -150,7 +154,8 @@ impl Filler {
         Err(reason)
     }
 
-    /// A long history must not fill the disk to the point at which the replica pauses.
+    /// Fails if less than twice the disk reserve is free, so that fetching a long history cannot
+    /// fill the disk until the replica pauses.
     fn check_room(&self) -> Result<(), String> {
         let dir = self.folder.path("");
         if !dir.exists() {
@@ -165,13 +170,14 @@ impl Filler {
         }
     }
 
-    /// Begins to copy the newest segment that `source` has of `gap`.
+    /// Starts downloading the newest segment of `gap` that `source` has.
     fn fetch(&self, gap: Span, source: Source) -> Copying {
-        // A download may block for long, and must not keep the store of a stopped node open.
+        // Hold the replica only weakly, because a download may block for a long time and must not
+        // keep a stopped node's store open.
         let (handle, folder, swarm) =
             (Arc::downgrade(&self.handle), self.folder.clone(), self.handle.swarm().clone());
         let copy = move || {
-            let goes_on = |_| handle.upgrade().is_some_and(|handle| handle.is_running());
+            let should_continue = |_| handle.upgrade().is_some_and(|handle| handle.is_running());
             let accept = |head: &Head| match handle.upgrade() {
                 Some(handle) if head.span.within(gap).count() > 0 => {
                     check_anchor(&handle, &folder, head)
@@ -185,7 +191,7 @@ impl Filler {
                     folder.copy(
                         &mut download,
                         &format!("the segment from replica {node}"),
-                        &goes_on,
+                        &should_continue,
                         accept,
                     )
                 }
@@ -198,7 +204,7 @@ impl Filler {
                     mirror.copy_segment(
                         &folder,
                         newest.ok_or(ArchiveError::Missing(gap))?,
-                        &goes_on,
+                        &should_continue,
                         accept,
                     )
                 }
@@ -208,9 +214,9 @@ impl Filler {
     }
 }
 
-/// Verifies that a segment ends on this node's own chain of headers. Where the node knows no header
-/// there, the signatures have to be of the present committee, because the keys of a closed one may
-/// have leaked.
+/// Verifies that a segment ends on this node's own chain of headers. If the node knows no header
+/// for that epoch, the segment must be signed by the current committee, because a former
+/// committee's keys may have leaked.
 fn check_anchor(handle: &ReplicaHandle, folder: &Folder, head: &Head) -> Result<(), Flaw> {
     let (last, opening) = (head.span.last, head.before.epoch());
     match handle.past.digest_of(last) {
@@ -218,7 +224,8 @@ fn check_anchor(handle: &ReplicaHandle, folder: &Folder, head: &Head) -> Result<
             Err(Flaw::OtherChain(last))
         }
         Some(_) => {
-            // This segment is true, so an older one that does not lead to it is false.
+            // This segment is on our chain, so an older segment that does not lead to it must be
+            // wrong.
             if folder
                 .segment_of(opening)
                 .is_ok_and(|older| older.head().cut(opening) != Some(&head.before))
@@ -227,8 +234,10 @@ fn check_anchor(handle: &ReplicaHandle, folder: &Folder, head: &Head) -> Result<
             }
             Ok(())
         }
-        // The next segment may be here already, and only wait to be indexed. Adding this one
-        // verifies that it leads there.
+        // We know no header to compare with, and the segment is signed by a former committee, whose
+        // keys may have leaked. Refuse it unless the next segment is already in the folder, waiting
+        // to be indexed. In that case `Folder::add` verifies that this segment leads to the next
+        // one.
         None if folder.cut(last).is_err()
             && folder.trust().has_closed(&head.certified().header) =>
         {
@@ -238,12 +247,12 @@ fn check_anchor(handle: &ReplicaHandle, folder: &Folder, head: &Head) -> Result<
     }
 }
 
-/// The bytes of a segment that a peer sends, part by part. Reading blocks.
+/// A blocking reader that fetches a segment from a peer, one part at a time.
 struct Download {
     swarm: SwarmHandle,
     peer: PeerId,
     part: Cursor<Vec<u8>>,
-    /// What to request next, or `None` after the last part.
+    /// The span and offset to request next, or `None` after the last part.
     next: Option<(Span, Option<u64>)>,
 }
 
@@ -252,14 +261,14 @@ impl Download {
         let request = self.swarm.request_when_free(
             self.peer,
             Ask::Segment(span, offset).encode(),
-            PATIENCE,
-            PATIENCE,
+            REQUEST_TIMEOUT,
+            REQUEST_TIMEOUT,
         );
         let answer =
             tokio::runtime::Handle::current().block_on(request).map_err(io::Error::other)?;
         match Answer::decode(&answer) {
-            // A short part before the end is refused, because a peer could otherwise hold this node
-            // up by trickling bytes.
+            // Only the last part may be short. Otherwise a peer could stall this node by trickling
+            // bytes.
             Ok(Answer::Segment(bytes, rest)) if rest.is_none() || bytes.len() >= PART_BYTES => {
                 Ok((bytes, rest))
             }

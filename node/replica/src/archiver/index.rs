@@ -1,8 +1,12 @@
-//! Writes the rows by which queries search the archive, and deletes those of pruned segments.
+//! Writes the store rows by which queries search the archive's files (*segments*), and deletes the
+//! rows of pruned segments.
 //!
 //! A segment is indexed only once it is known to end on this node's own chain of headers. Valid
-//! signatures do not prove that: a test network may have begun again from the same genesis, and
-//! retired keys may have leaked.
+//! signatures do not prove that, because a test network may have started over from the same
+//! genesis, and retired keys may have leaked.
+//!
+//! The index is in the store instead of the archive, so the archive's files are the same on all
+//! nodes. A new store therefore has to read the whole archive once.
 
 use crate::handle::ReplicaHandle;
 use crate::past::{self, Indexed};
@@ -12,19 +16,20 @@ use smt_archive::{ArchiveError, Flaw, Folder, Segment, Span};
 use smt_consensus::{Column, Write, stored};
 use smt_store::disk::Disk;
 
-/// The rows that are sorted and written together.
+/// The number of rows that are sorted and written together.
 const ROWS_AT_ONCE: usize = 1 << 18;
 
-/// Indexes the newest segment that has no rows yet, or deletes the rows of pruned ones. Returns
-/// whether there was anything to do.
+/// Indexes the newest segment that has no rows yet. If there is none, it deletes the rows of pruned
+/// segments. Returns `true` if it worked on a segment, in which case more may be waiting.
 pub(super) fn advance(handle: &ReplicaHandle, folder: &Folder) -> Result<bool, ArchiveError> {
     let (past, listing) = (&handle.past, folder.listing());
     let Indexed { runs, oldest } = past.indexed();
     let runs = union(runs);
     let (files, stored) = (listing.epochs(), past.in_store());
     let unindexed = files.iter().flat_map(|run| Span::from(run).without(&runs));
-    // The files may be ahead of the store, or end in a gap. Then only the part that the store has
-    // too can be compared with it.
+    // A run of archived epochs can be indexed only if this node knows the header of its last epoch.
+    // That is not so if the run ends after the store's newest epoch or in one of the store's gaps.
+    // So also try the parts of the run that the store has too.
     let candidates =
         Vec::from_iter(unindexed.flat_map(|run| run.among(&stored).into_iter().chain([run])));
     if let Some(unindexed) = candidates.into_iter().rfind(|run| past.digest_of(run.last).is_some())
@@ -37,7 +42,8 @@ pub(super) fn advance(handle: &ReplicaHandle, folder: &Folder) -> Result<bool, A
                 let runs = (&runs | &union([span])).iter().map(Span::from).collect();
                 commit(handle, [Indexed { runs, oldest: oldest.min(span.first) }.write()])?;
             }
-            // The file has been set aside, or an operator has deleted it.
+            // The listing has changed, so the file was set aside as damaged or an operator deleted
+            // it.
             Err(ArchiveError::Invalid { .. } | ArchiveError::Missing(_))
                 if *folder.listing() != *listing => {}
             Err(error) => return Err(error),
@@ -49,8 +55,8 @@ pub(super) fn advance(handle: &ReplicaHandle, folder: &Folder) -> Result<bool, A
         last: u64::MAX,
     };
     if oldest < kept.first {
-        // The runs shrink first. If the node stops in between, `oldest` still says that rows are
-        // left.
+        // Shrink the indexed runs first, and raise `oldest` last. If the node stops in between,
+        // `oldest` shows that rows remain to be deleted.
         let shrunk = Indexed { runs: kept.among(&runs), oldest };
         let disk = Disk::new(handle.store().clone());
         let rows =
@@ -66,8 +72,8 @@ pub(super) fn advance(handle: &ReplicaHandle, folder: &Folder) -> Result<bool, A
     Ok(false)
 }
 
-/// Verifies the epochs of `span` in a segment, which anybody may have copied into the folder, and
-/// writes their rows.
+/// Verifies the epochs of `span` in a segment and writes their index rows. The segment is not
+/// trusted, because anybody may have copied it into the folder.
 fn index(
     handle: &ReplicaHandle,
     folder: &Folder,
@@ -85,7 +91,7 @@ fn index(
             past::tags(&segment.read(epoch)?, folder.trust()).into_iter().map(|tag| (tag, epoch)),
         );
         if rows.len() >= ROWS_AT_ONCE || epoch == span.last {
-            // The store takes sorted keys much faster.
+            // The store writes sorted keys much faster.
             rows.sort_unstable();
             rows.dedup();
             commit(

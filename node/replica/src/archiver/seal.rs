@@ -1,13 +1,15 @@
-//! Writes the epochs of the store to segments.
+//! Seals epochs, which means copying them from the store into the archive's files (*segments*).
 //!
-//! The epochs of an open window go into small pieces, so the archive is only seconds behind the
-//! shard. When a window is complete, its pieces are copied into one segment.
+//! The archive is divided into *windows* of 256 epochs. The epochs of an unfinished window go into
+//! small segments called *pieces*, so the archive is only seconds behind the shard. When a window
+//! is complete, its pieces are merged into one segment. A *checkpoint* is a file with all accounts
+//! at one epoch, from which later balances are replayed.
 
 use super::index;
 use crate::handle::ReplicaHandle;
 use crate::past::Past;
 use smt_archive::balances::Balances;
-use smt_archive::folder::GoesOn;
+use smt_archive::folder::ShouldContinue;
 use smt_archive::span::union;
 use smt_archive::{ArchiveError, Flaw, Folder, Span};
 use smt_base::output::chain;
@@ -26,17 +28,17 @@ const ROUND: Duration = Duration::from_secs(1);
 /// The time between two pieces.
 const PIECE: Duration = Duration::from_secs(5);
 
-/// The pause after an error, which would most likely happen again at once.
+/// The pause after an error, because an immediate retry would most likely fail too.
 const AFTER_ERROR: Duration = Duration::from_secs(15);
 
 /// The time between two checkpoints.
 const MONTH: Duration = Duration::from_secs(30 * 86_400);
 
-/// A gap that has not been filled for so long gets a checkpoint after it, because balances cannot
-/// be replayed across it.
+/// How long a gap may stay unfilled before a checkpoint is written after it. Balances cannot be
+/// replayed across a gap.
 const GAP_PATIENCE: Duration = Duration::from_secs(30);
 
-/// The time that a stopping node spends on its last epochs.
+/// The longest that a stopping node spends on sealing its last epochs.
 const LAST_PIECE: Duration = Duration::from_secs(2);
 
 /// The first epoch whose rows the store has to keep, because the archive still needs them. Returns
@@ -67,9 +69,14 @@ pub fn seal_the_rest(handle: &ReplicaHandle) {
     }
 }
 
-/// Seals what the store has of the epochs up to `due`, and merges the pieces of complete windows.
-/// The oldest window goes first.
-fn seal(past: &Past, folder: &Folder, due: u64, goes_on: GoesOn<'_>) -> Result<(), ArchiveError> {
+/// Seals the store's unsealed epochs up to `due`, and merges the pieces of complete windows, oldest
+/// window first.
+fn seal(
+    past: &Past,
+    folder: &Folder,
+    due: u64,
+    should_continue: ShouldContinue<'_>,
+) -> Result<(), ArchiveError> {
     let listing = folder.listing();
     let (files, wanted) = (listing.epochs(), Span { last: due, ..listing.extent() });
     let unsealed =
@@ -84,27 +91,29 @@ fn seal(past: &Past, folder: &Folder, due: u64, goes_on: GoesOn<'_>) -> Result<(
         } else {
             window.among(&unsealed)
         };
-        spans.into_iter().try_for_each(|span| write(past, folder, span, goes_on))?;
+        spans.into_iter().try_for_each(|span| write(past, folder, span, should_continue))?;
     }
     Ok(())
 }
 
+/// Writes the segment for `span`. If this node's copy of an epoch is damaged or missing, it is
+/// discarded so that it gets fetched again, and no error is returned.
 fn write(
     past: &Past,
     folder: &Folder,
     span: Span,
-    goes_on: GoesOn<'_>,
+    should_continue: ShouldContinue<'_>,
 ) -> Result<(), ArchiveError> {
-    if !goes_on(span.first) {
+    if !should_continue(span.first) {
         return Err(ArchiveError::Interrupted);
     }
     let frame_of = |epoch| past.frame(epoch)?.ok_or(ArchiveError::missing(epoch));
-    // This node has verified the payers' signatures before it stored the payments.
+    // Skip the payers' signatures, because this node verified them before it stored the payments.
     let add = |head| {
         folder.add(
             &head,
             &format!("this node's copy of {span}"),
-            goes_on,
+            should_continue,
             |expected| frame_of(expected.epoch()),
             |_, _| Ok(()),
         )
@@ -127,7 +136,7 @@ pub(super) struct Sealer {
     is_prompt: bool,
     next_piece: Instant,
     next_scan: Instant,
-    /// Since when there has been a gap after the newest checkpoint.
+    /// When a gap after the newest checkpoint was first noticed.
     gap_since: Option<Instant>,
 }
 
@@ -146,7 +155,8 @@ impl Sealer {
     /// Runs until the task is aborted.
     pub(super) async fn run(mut self) {
         loop {
-            // On a thread of its own, a round does not delay the end of this task.
+            // Run the round on a blocking thread, so that this task can be aborted without waiting
+            // for it.
             let round = tokio::task::spawn_blocking(move || (self.round(), self));
             let Ok((outcome, sealer)) = round.await else { return };
             self = sealer;
@@ -169,10 +179,10 @@ impl Sealer {
         }
     }
 
-    /// Returns whether there is more to do at once.
+    /// Runs one round of indexing and sealing. Returns whether the next round should start at once.
     fn round(&mut self) -> Result<bool, ArchiveError> {
         let (handle, began) = (self.handle.clone(), Instant::now());
-        let goes_on = |_| handle.is_running();
+        let should_continue = |_| handle.is_running();
         if handle.status().paused.is_some() {
             return Ok(false);
         }
@@ -181,36 +191,39 @@ impl Sealer {
             if self.folder.rescan()? {
                 self.folder.publish()?;
             }
-            // Listing the files of many years takes a second.
+            // Listing many years of files takes a second, so spend at most a hundredth of the time
+            // on scans.
             self.next_scan = after(began.elapsed().saturating_mul(100).max(PIECE));
         }
         if let Some(known) = handle.gate.roster().of(handle.node().shard) {
             self.folder.trust().learn(&known);
         }
-        // Indexing comes first, because it sets aside the files of another chain, with which
-        // sealing would fail.
+        // Index before sealing. Indexing detects files that belong to another chain of headers and
+        // moves them out of the way. Sealing would fail next to such a file.
         let (has_more, due) = (index::advance(&handle, &self.folder)?, self.due());
-        seal(&handle.past, &self.folder, due, &goes_on)?;
+        seal(&handle.past, &self.folder, due, &should_continue)?;
         if due == u64::MAX {
             self.write_checkpoint()?;
         }
         Ok(has_more)
     }
 
-    /// The last epoch to seal in this round.
+    /// Returns the last epoch to seal in this round, or `u64::MAX` if everything in the store is
+    /// due.
     fn due(&mut self) -> u64 {
         if self.is_prompt && Instant::now() >= self.next_piece {
             self.next_piece = after(PIECE);
             return u64::MAX;
         }
-        // Queries read everything before the store's newest gap from the archive, so that cannot
-        // wait.
+        // Always seal the epochs before the store's newest gap, because queries read them only from
+        // the archive.
         let before_gap = stored::first_kept(&Committed(self.handle.store())).0.saturating_sub(1);
         let aged = Span::window_of(self.handle.status().epoch.saturating_sub(WHOLE_EPOCHS / 2));
         before_gap.max(aged.first.saturating_sub(1))
     }
 
-    /// Writes the accounts at the last sealed epoch, once a month and after a gap.
+    /// Writes a checkpoint of the accounts at the last sealed epoch, once a month and after a
+    /// lasting gap.
     fn write_checkpoint(&mut self) -> Result<(), ArchiveError> {
         let listing = self.folder.listing();
         let since = Span {
@@ -222,7 +235,8 @@ impl Sealer {
         );
         self.gap_since =
             self.folder.require(since).err().map(|_| self.gap_since.unwrap_or_else(Instant::now));
-        // The genesis of a restarted network has no accounts from which balances could be replayed.
+        // Balances are replayed from a checkpoint or from the genesis. The genesis of a restarted
+        // network lists no accounts, so such a network needs a first checkpoint at once.
         let has_base = self.folder.genesis().predecessor.is_none()
             || !listing.checkpoints.is_empty()
             || since.count() == 0;
@@ -234,8 +248,8 @@ impl Sealer {
         }
         let asked =
             self.handle.ask(move |replica, _| replica.ledger().accounts_at(Epoch(since.last)));
-        // The ledger remembers the accounts of some minutes. If this epoch is older, the next round
-        // tries a newer one.
+        // The ledger can reconstruct the accounts of the last few minutes only. If this epoch is
+        // older, a later round tries a newer one.
         let Ok(Some(kept)) = tokio::runtime::Handle::current().block_on(asked) else {
             return Ok(());
         };

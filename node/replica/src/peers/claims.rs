@@ -1,4 +1,5 @@
-//! Which addresses to dial for each peer: fixed ones, and those in address records.
+//! Chooses the addresses to dial for each peer, from the configured ones and from those in
+//! replicas' signed address records.
 
 use smt_gossip::{Multiaddr, PeerAddr, PeerId};
 use std::collections::BTreeMap;
@@ -6,19 +7,23 @@ use std::collections::BTreeMap;
 /// Maximum number of addresses per peer.
 pub(super) const ADDRESSES_MAX: usize = 16;
 
-/// A replica's claim in its address record.
+/// The peer id and addresses that a replica claims in its address record.
 pub(super) struct Claim {
-    /// Whether that replica has proven in a handshake to be this peer.
+    /// Whether the replica has proven in a handshake that it is this peer.
     pub(super) is_proven: bool,
     pub(super) peer: PeerId,
     pub(super) addrs: Vec<Multiaddr>,
 }
 
-/// The addresses of each peer, at most [`ADDRESSES_MAX`].
+/// Returns the addresses to dial for each peer, at most [`ADDRESSES_MAX`] each.
 ///
-/// A record may claim any peer id, so a claim only adds addresses. Fixed addresses come first, then
-/// the claim of a replica that has proven to be that peer, then the other claims, taking one
-/// address of each in turn. So false claims cannot crowd out the first address of the true owner.
+/// A Byzantine replica may put another replica's peer id into its record. So a claim can only add
+/// addresses to a peer, and never replaces any. The list is filled in this order:
+///
+/// 1. The `fixed` addresses from the configuration.
+/// 2. The addresses claimed by a replica that has proven to be that peer.
+/// 3. The unproven claims, which take turns to add one address each. So false claims cannot crowd
+///    out the true owner's first address.
 pub(super) fn addresses(fixed: &[PeerAddr], claims: &[Claim]) -> BTreeMap<PeerId, Vec<Multiaddr>> {
     let mut wanted: BTreeMap<PeerId, Vec<Multiaddr>> = BTreeMap::new();
     let mut add = |peer: PeerId, addr: &Multiaddr| {

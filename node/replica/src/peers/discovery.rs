@@ -1,22 +1,24 @@
-//! Finds the other replicas: asks connected ones for address records and lets the swarm dial the
-//! addresses.
+//! Finds the other replicas by requesting signed address records from connected ones, and lets the
+//! swarm dial those addresses.
 //!
-//! A node asks only for the records of its district, of its other partners, and of the shard of the
-//! replica that it asks. [`super::visits`] finds all others when they are needed.
+//! A node's *partners* are the replicas that it stays connected to, and its *district* is the
+//! triangle of 27 shards that it belongs to. A node requests only the records of its district, of
+//! its other partners, and of the shard of the replica that it asks. [`super::visits`] finds all
+//! others when they are needed.
 //!
-//! Records are only sent on request. A new or moved node connects to its bootnodes and to all
-//! partners it learns of, and each of them asks it for its records in turn. So a record spreads
+//! Records are sent only on request. A new or moved node connects to its bootnodes and to all
+//! partners that it learns of, and each of them requests its records in turn. So a record spreads
 //! through its owner's own connections. A bootnode is a replica like any other.
 //!
 //! | when | who is asked |
 //! | --- | --- |
 //! | a replica connects | that replica |
-//! | a partner is missing, or has new keys | a random replica, after half a second, then ever more rarely, at least every 15 s |
-//! | none is missing | a random replica, every minute |
+//! | a partner is missing, or has new keys | a random replica, after half a second, and then at growing intervals of up to 15 s |
+//! | no partner is missing | a random replica, every minute |
 //!
-//! A partner counts as missing unless it is connected or was found in this run, because records
-//! from an earlier run may be out of date. [`super::schedule`] decides when to send a request and
-//! [`super::claims`] where to dial. This module carries out their decisions.
+//! A partner counts as missing unless it is connected or its record has arrived since the node
+//! started, because older records may be out of date. [`super::schedule`] decides when to send a
+//! request, and [`super::claims`] decides where to dial. This module carries out their decisions.
 
 use super::claims::{self, Claim};
 use super::names::Names;
@@ -39,18 +41,19 @@ use tokio::task::{JoinHandle, JoinSet};
 use tracing::{debug, info, warn};
 
 /// Time limit for an answer.
-const PATIENCE: Duration = Duration::from_secs(5);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Enough pages for a district of 27 committees of 27.
+/// The most pages fetched for one triangle. It is enough for a district of 27 committees with 27
+/// replicas each.
 const PAGES_MAX: usize = 27 * 27 / PAGE_MAX + 1;
 
 /// A request for records.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Ask {
-    /// The last replica of the previous page, canonical bytes in hex.
+    /// The last replica of the previous page, as canonical bytes in hex.
     pub(crate) after: Option<String>,
-    /// Only the records of this triangle are wanted.
+    /// The triangle whose records are requested. `None` requests all records.
     #[serde(skip_serializing_if = "Option::is_none")]
     triangle: Option<String>,
 }
@@ -61,7 +64,7 @@ impl Ask {
         Ask { after: after.map(|node| hex::encode(node.to_bytes())), triangle }
     }
 
-    /// The answer: records in hex.
+    /// Answers this request with one page of records, each in hex.
     pub fn answer(&self, records: &Records) -> Result<Vec<String>, String> {
         let after = match &self.after {
             Some(text) => {
@@ -79,23 +82,24 @@ impl Ask {
     }
 }
 
-/// What the search needs.
+/// The task that discovers other replicas.
 pub struct Discovery {
-    /// The searching replica.
+    /// This node's id.
     pub node: NodeId,
-    /// Its swarm.
+    /// This node's swarm.
     pub swarm: SwarmHandle,
-    /// Its view of the network.
+    /// This node's view of the network.
     pub view: Arc<NetworkView>,
     /// The directory for the records.
     pub dir: PathBuf,
     /// The replicas to stay connected to.
     pub partners: BTreeSet<NodeId>,
-    /// Peers to dial regardless of records: those of the address book, and bootnodes.
+    /// The peers to dial regardless of records, which are those in the address book and the
+    /// bootnodes.
     pub fixed: Vec<PeerAddr>,
-    /// Resolved names of those peers and of this node.
+    /// The resolved host names of the fixed peers and of this node.
     pub names: Arc<Names>,
-    /// The bootnodes. If all belong to another network, the search fails.
+    /// The bootnodes. Discovery fails if all of them belong to another network.
     pub bootnodes: BTreeSet<PeerId>,
     /// Signs a new record of this replica's addresses.
     pub announce: Box<dyn Fn() + Send + Sync>,
@@ -105,7 +109,7 @@ pub struct Discovery {
     pub doubled: Box<dyn Fn() + Send + Sync>,
 }
 
-/// The state of a running search.
+/// The state of the running discovery task.
 #[derive(Default)]
 struct Progress {
     /// Peers and addresses given to the swarm.
@@ -130,7 +134,7 @@ impl Discovery {
         let mut schedule = Schedule::new(Instant::now(), progress.random());
         let mut pulls: JoinSet<(NodeId, Vec<NodeId>)> = JoinSet::new();
         let mut looks: JoinSet<bool> = JoinSet::new();
-        self.plan(&mut progress);
+        self.update_dialled_addresses(&mut progress);
         loop {
             let now = Instant::now();
             let random = progress.random();
@@ -153,7 +157,7 @@ impl Discovery {
                     .filter(|peer| self.swarm.connected().contains(peer))
                 {
                     Some(peer) => drop(pulls.spawn(self.pull(node, peer))),
-                    // Gone again.
+                    // The replica has disconnected in the meantime.
                     None => schedule.done(node),
                 }
             }
@@ -169,23 +173,23 @@ impl Discovery {
                         progress.found.remove(&node);
                         schedule.hurry(Instant::now(), progress.random());
                     }
-                    // The connected peers include those of missed events. Refused ones will be
-                    // refused again.
+                    // Some events were missed, so treat all connected peers as new. Missed refusals
+                    // do not matter, because those peers will be refused again.
                     Err(RecvError::Lagged(_)) => self.met(&self.swarm.connected(), &mut schedule, &mut progress),
                     Err(RecvError::Closed) => return None,
                 },
                 Some(end) = pulls.join_next() => match end {
                     Ok((node, news)) => {
                         schedule.done(node);
-                        self.learned(news, &mut schedule, &mut progress);
+                        self.on_records_fetched(news, &mut schedule, &mut progress);
                     }
-                    // Tasks are never aborted, so it has panicked.
+                    // These tasks are never aborted, so the error is a panic.
                     Err(error) => std::panic::resume_unwind(error.into_panic()),
                 },
                 Some(end) = looks.join_next() => {
                     if end.unwrap_or(false) {
                         (self.announce)();
-                        self.plan(&mut progress);
+                        self.update_dialled_addresses(&mut progress);
                     }
                 }
                 () = tokio::time::sleep_until(schedule.wake().into()) => {}
@@ -193,7 +197,8 @@ impl Discovery {
         }
     }
 
-    /// Schedules requests to connected replicas. Others would not answer.
+    /// Schedules a request to each of these newly connected peers that is a replica. Other peers
+    /// would not answer.
     fn met(&self, peers: &[PeerId], schedule: &mut Schedule, progress: &mut Progress) {
         for node in peers.iter().filter_map(|peer| self.view.peer_book.node(peer)) {
             progress.met = true;
@@ -218,7 +223,11 @@ impl Discovery {
         replicas.get(draw.checked_rem(replicas.len())?).copied()
     }
 
-    /// The triangles whose records a replica is asked for.
+    /// Returns the triangles whose address records to request from `node`.
+    ///
+    /// Every replica is asked about its own shard. Partners and bootnodes are also asked about our
+    /// shard, and about the shards of our disconnected partners. If any of these shards is in our
+    /// district, the whole district is requested instead.
     fn wanted_from(&self, node: NodeId, peer: PeerId) -> BTreeSet<ShardAddress> {
         let home = district(self.node.shard);
         let mut shards = vec![node.shard];
@@ -230,7 +239,8 @@ impl Discovery {
         shards.into_iter().map(|shard| if district(shard) == home { home } else { shard }).collect()
     }
 
-    /// Asks one replica for records. Returns the replicas with new ones.
+    /// Requests records from one replica. The future returns that replica and the replicas whose
+    /// records were new.
     fn pull(
         &self,
         node: NodeId,
@@ -247,15 +257,21 @@ impl Discovery {
         }
     }
 
-    /// Handles a finished request. Updates the addresses to dial even without news: a request that
-    /// is still running may have brought a record.
-    fn learned(&self, news: Vec<NodeId>, schedule: &mut Schedule, progress: &mut Progress) {
-        self.plan(progress);
+    /// Handles a finished request. The addresses to dial are updated even if it brought nothing
+    /// new, because another request that is still running may have added a record.
+    fn on_records_fetched(
+        &self,
+        news: Vec<NodeId>,
+        schedule: &mut Schedule,
+        progress: &mut Progress,
+    ) {
+        self.update_dialled_addresses(progress);
         if news.is_empty() {
             return;
         }
         if news.contains(&self.node) {
-            // An earlier record has a higher sequence number, from a fast clock: replace it.
+            // A peer had an earlier record of ours with a higher sequence number, signed while our
+            // clock was fast. Sign a new record to replace it.
             (self.announce)();
         }
         progress.found.extend(news);
@@ -270,7 +286,7 @@ impl Discovery {
     }
 
     /// Tells the swarm which addresses to dial.
-    fn plan(&self, progress: &mut Progress) {
+    fn update_dialled_addresses(&self, progress: &mut Progress) {
         let peer_book = &self.view.peer_book;
         let claim = |node: &NodeId| {
             let record = self.view.records.of(*node)?;
@@ -294,8 +310,8 @@ impl Discovery {
                 self.swarm.set_peer(*peer, addrs.clone());
             }
         }
-        // An outdated identity. Peers that have proven to be replicas stay connected regardless of
-        // records.
+        // Stop dialling peer ids that no record mentions any more. A peer that has proven to be a
+        // replica stays connected regardless.
         for peer in progress
             .dialled
             .keys()
@@ -325,16 +341,17 @@ impl Discovery {
             return None;
         }
         progress.refused.insert(peer, refusal.clone());
-        let others = self.fixed.iter().any(|entry| !self.bootnodes.contains(&entry.peer))
-            || self.partners.iter().any(|node| self.view.records.of(*node).is_some());
-        let all = progress.refused.len() >= self.bootnodes.len();
-        (all && !others && !progress.met)
+        let knows_other_peers =
+            self.fixed.iter().any(|entry| !self.bootnodes.contains(&entry.peer))
+                || self.partners.iter().any(|node| self.view.records.of(*node).is_some());
+        let are_all_foreign = progress.refused.len() >= self.bootnodes.len();
+        (are_all_foreign && !knows_other_peers && !progress.met)
             .then(|| format!("no bootnode belongs to this network: {peer}: {refusal}"))
     }
 }
 
 impl Progress {
-    /// Random, but not secret.
+    /// Returns a pseudorandom number, which is not suitable for secrets.
     fn draw(&mut self) -> u64 {
         self.draws = self.draws.wrapping_add(1);
         self.random.hash_one(self.draws)
@@ -364,8 +381,8 @@ pub(super) async fn fetch(
             }
         };
         let last = take(records, peer, &page, &mut news);
-        // An earlier identity of this replica, or a running node with its key. Connecting to it
-        // reveals which.
+        // A record for our seat under another peer id comes from an earlier identity of this
+        // replica, or from a running node that has our key. Dial it to find out which.
         let double =
             |text: &String| records.double(me, swarm.local_peer(), &hex::decode(text).ok()?);
         for record in page.iter().filter_map(double) {
@@ -383,7 +400,8 @@ pub(super) async fn fetch(
 
 async fn ask(swarm: &SwarmHandle, peer: PeerId, ask: &Ask) -> Result<Vec<String>, String> {
     let body = serde_json::to_vec(ask).map_err(|error| error.to_string())?.into();
-    let answer = swarm.request(peer, body, PATIENCE).await.map_err(|error| error.to_string())?;
+    let answer =
+        swarm.request(peer, body, REQUEST_TIMEOUT).await.map_err(|error| error.to_string())?;
     let records: Vec<String> =
         serde_json::from_slice(&answer).map_err(|error| error.to_string())?;
     if records.len() > PAGE_MAX {
@@ -393,9 +411,11 @@ async fn ask(swarm: &SwarmHandle, peer: PeerId, ask: &Ask) -> Result<Vec<String>
     }
 }
 
-/// Adds a page of records and returns its last replica. An invalid record ends the page, since its
-/// sender has not verified it. A record whose addresses are useless for this node may be useful
-/// elsewhere and is only ignored; otherwise it would hide all later ones.
+/// Adds a page of records, and returns the last replica on it. An invalid record aborts the page,
+/// because its sender has failed to verify it.
+///
+/// A record whose addresses this node cannot use may be useful elsewhere, so it is only skipped.
+/// Aborting would hide all later records.
 fn take(
     records: &Records,
     peer: PeerId,

@@ -1,10 +1,11 @@
-//! The format of the calls that nodes forward to replicas: methods of the JSON-RPC interface, and
-//! the internal calls below.
+//! The format of the calls that nodes forward to replicas. A call is either a JSON-RPC method or
+//! one of the internal calls below.
 //!
 //! A request carries any number of new [`Call`]s. Its response carries the [`Answer`]s that are
-//! ready, which may belong to calls of earlier requests. So a call that waits occupies no request.
-//! A replica holds one request of each node open until it has an answer to send, and releases it as
-//! soon as the next one arrives. BOSH (XEP-0124) runs a two-way stream over HTTP in the same way.
+//! ready, which may belong to calls of earlier requests. So a call that waits does not occupy a
+//! request. A replica holds one request of each node open until it has an answer to send, and
+//! releases it as soon as the next request arrives. BOSH (XEP-0124) runs a two-way stream over HTTP
+//! in the same way.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::de::DeserializeOwned;
@@ -25,10 +26,10 @@ pub const SUBMIT: &str = "submit";
 pub const OPERATE: &str = "operate";
 /// Returns the epoch in which a payment was credited, or null.
 pub const CREDITED: &str = "credited";
-/// Waits until some payments are credited. Returns their epochs in order, with null for those that
-/// are late.
+/// Waits until the given payments are credited. Returns their epochs in order, with null for each
+/// payment that was not credited in time.
 pub const WAIT_CREDITED: &str = "wait_credited";
-/// Returns the roots of a triangle's proofs that the replica has, each with its rounds.
+/// Returns the roots of the replica's proofs for a triangle, each with the rounds that it covers.
 pub const PROVEN: &str = "proven";
 /// Returns receipts from the replica's own records, with null where it has none.
 pub const RECEIPTS: &str = "receipts";
@@ -55,11 +56,11 @@ pub const FOR_FOLLOWERS: [&str; 9] =
 /// Most calls in a request.
 pub const CALLS_MAX: usize = 512;
 
-/// Longest time for which a replica holds a request open. The empty response after it shows that
-/// the replica is alive.
+/// The longest time for which a replica holds a request open. It then sends an empty response,
+/// which shows that it is alive.
 pub const HOLD: Duration = Duration::from_secs(2);
 
-/// First byte of a request. Other requests between nodes begin with marks of their own, or are
+/// The first byte of a request. Other requests between nodes begin with a different byte, or are
 /// JSON.
 const MARK: u8 = 3;
 
@@ -74,20 +75,23 @@ pub struct Call {
     pub params: Vec<u8>,
     /// The time that is left until the client's deadline.
     pub timeout_ms: u32,
-    /// How much its client has under way at this replica, counted in short calls. It tells the
-    /// replica whose answers to drop first, and whose calls to try last.
+    /// How much work the call's client has in progress at this replica, expressed as an equivalent
+    /// number of short calls. Under overload, the replica drops the answers for the clients with
+    /// the highest load first, and tries their calls last.
     pub load: u32,
-    /// A pseudonym of its client, by which the replica shares out the rates for guests. A node may
-    /// invent any number of them, so the replica bounds the node as a whole too.
+    /// A pseudonym for the call's client. The replica uses it to divide an object's sponsored gas
+    /// for guests fairly among clients. A node may invent any number of pseudonyms, so the replica
+    /// also limits the node as a whole.
     pub client: u64,
-    /// The key that has logged in at the calling node. That is the node's word, but any node that
-    /// may call could also fetch the whole state.
+    /// The key with which the client has logged in at the calling node. The replica believes this
+    /// without proof. Lying would gain the node nothing, because any node that may make calls could
+    /// also fetch the whole state.
     pub viewer: Option<Address>,
 }
 
 impl Call {
-    /// The memory that a replica needs for the call until it has answered, about. Both sides count
-    /// this much.
+    /// Estimates the memory that a replica needs for the call until it has answered, in bytes. The
+    /// caller and the replica use the same estimate.
     #[must_use]
     pub fn held_bytes(&self) -> usize {
         self.params.len().saturating_mul(2).saturating_add(CALL_BYTES)
@@ -101,7 +105,7 @@ pub struct Answer {
     pub id: u64,
     /// A `Result` with the reply or an [`RpcError`], in JSON.
     pub outcome: Vec<u8>,
-    /// Whether the replica is behind its shard. Its answer may then be true and still old.
+    /// Whether the replica is behind its shard, in which case the answer may be stale.
     pub is_behind: bool,
     /// The CPU time that the call has taken, for which the calling node charges its client.
     pub spent_us: u32,
@@ -116,14 +120,15 @@ impl Answer {
         serde_json::from_slice(&self.outcome).map_err(malformed)?
     }
 
-    /// The error, if the call has failed. A reply is not decoded.
+    /// Returns the error if the call has failed, without decoding a successful reply.
     #[must_use]
     pub fn error(&self) -> Option<RpcError> {
         self.outcome.starts_with(br#"{"Err""#).then(|| self.decode::<()>().err())?
     }
 }
 
-/// Encodes a request with at most [`CALLS_MAX`] calls. One without calls only collects answers.
+/// Encodes a request with at most [`CALLS_MAX`] calls. A request without calls only polls for
+/// answers.
 #[must_use]
 pub fn encode_request(calls: Vec<Call>) -> Bytes {
     (MARK, calls).to_bytes().into()
@@ -150,8 +155,8 @@ pub struct Submit {
     pub payments: Bounded<SignedPayment, PAYMENTS_MAX>,
 }
 
-/// Most payments in a [`Submit`]. They fit into a follower's request, and their receipts into a
-/// response.
+/// The most payments in a [`Submit`]. That many fit into a follower's request, and their receipts
+/// fit into a response.
 pub const PAYMENTS_MAX: usize = 256;
 
 /// Answer to [`CHANGES`].
@@ -159,7 +164,7 @@ pub const PAYMENTS_MAX: usize = 256;
 pub struct Changes {
     /// Position of the last entry that has run.
     pub end: u64,
-    /// `None` if they are too many, or forgotten.
+    /// The changed keys, or `None` if there are too many or the replica no longer remembers them.
     pub keys: Option<Vec<HexBytes>>,
 }
 
@@ -168,7 +173,7 @@ pub struct Changes {
 pub struct Getters {
     /// The address of the object.
     pub object: [u8; 32],
-    /// Its getters.
+    /// The getters to run on the object.
     pub getters: Vec<Getter>,
     /// The state must include all operations up to this ordinal.
     pub after: u64,
@@ -181,7 +186,8 @@ pub struct Getter {
     pub method: u32,
     /// Its arguments.
     pub arguments: HexBytes,
-    /// Who has logged in. It is the node's word, like [`Call::viewer`].
+    /// The key with which the client has logged in. The replica trusts the calling node on this, as
+    /// with [`Call::viewer`].
     pub caller: Option<[u8; 32]>,
 }
 
@@ -201,8 +207,8 @@ pub struct Evaluation {
     pub ordinal: u64,
     /// The getter's answer or failure.
     pub outcome: Result<HexBytes, RpcError>,
-    /// The first and last key of each range that it has read.
+    /// The first and last key of each range that the getter has read.
     pub reads: Vec<(HexBytes, HexBytes)>,
-    /// Whether it has asked who calls.
+    /// Whether the getter has read the caller's identity.
     pub has_read_caller: bool,
 }

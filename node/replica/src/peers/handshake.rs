@@ -1,17 +1,17 @@
-//! The handshake: a peer proves with its consensus key which replica it is.
+//! The handshake in which a peer proves with its consensus key which replica it is.
 //!
 //! ```text
-//! proof    = 0                                   a follower: no replica, no vote
-//!          | 1 · node · ed25519 signature        a replica with a key of genesis
-//!          | 2 · node · epoch · ed25519 signature    one with a later key, which has its seat from that epoch on
+//! proof    = 0                                       a follower, which has no seat
+//!          | 1 · node · ed25519 signature            a replica whose key is in the genesis
+//!          | 2 · node · epoch · ed25519 signature    a replica whose key has held the seat since that epoch
 //! signed   = BLAKE3 in the domain `Handshake` of (genesis hash, node, prover's peer id, verifier's peer id, verifier's nonce)
 //! ```
 //!
-//! The connection proves both peer ids, and the nonce is fresh. So a recorded or forwarded proof is
-//! useless elsewhere.
+//! The connection authenticates both peer ids, and the nonce is fresh. So a recorded or forwarded
+//! proof is useless on any other connection.
 //!
 //! A node whose key has been replaced is admitted like a follower, so that it can request the
-//! hand-over. On a closed network, both must be among the [`Guests`].
+//! hand-over. On a closed network, followers and such nodes must be among the [`Guests`].
 
 use super::PeerBook;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -24,7 +24,7 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use tracing::warn;
 
-/// End of the error for a peer with our own key.
+/// The suffix of the error for a peer that holds our own consensus key.
 const DOUBLED: &str = "two nodes run with one key";
 
 /// Whether a peer was refused because it holds our own key.
@@ -42,9 +42,9 @@ enum Proof {
 /// The peers that a node serves although they have no seat.
 #[derive(Clone, Debug)]
 pub enum Guests {
-    /// All, as on an open network.
+    /// Every peer is served, as on an open network.
     Anyone,
-    /// Those that the operator has admitted.
+    /// Only the peers that the operator has admitted are served.
     Only(Vec<PeerId>),
 }
 
@@ -65,7 +65,7 @@ pub struct Authenticator {
     trusted: Vec<PeerId>,
     guests: Guests,
     peer_book: Arc<PeerBook>,
-    // Signers need not be `Sync`.
+    // The mutex is needed because a `Signer` need not be `Sync`.
     signer: Mutex<Box<dyn Signer>>,
 }
 
@@ -76,8 +76,8 @@ impl fmt::Debug for Authenticator {
 }
 
 impl Authenticator {
-    /// For replica `node`, which signs with `signer`; a follower never signs. Peers that prove to
-    /// be replicas are added to `peer_book` once connected.
+    /// Creates the authenticator for `node`, which signs with `signer` unless it is a follower.
+    /// Peers that prove to be replicas are added to `peer_book` once they are connected.
     #[must_use]
     pub fn new(
         node: NodeId,
@@ -97,21 +97,21 @@ impl Authenticator {
         }
     }
 
-    /// The same with the committees of `roster`.
+    /// Uses the committees of the shared `roster` instead of only those of the genesis.
     #[must_use]
     pub fn sharing(self, roster: Roster) -> Authenticator {
         Authenticator { roster, ..self }
     }
 
-    /// Lets these peers in if they claim a key that is not known here yet, to ask them for
-    /// hand-overs. They count as no replica. Without this, a node could not join through a replica
-    /// whose seat is newer than all that it knows.
+    /// Admits these peers even if they claim a key that is not known here yet, so that we can
+    /// request hand-overs from them. They do not count as replicas. Without this, a node could not
+    /// join through a replica whose key is newer than every hand-over that the node knows.
     #[must_use]
     pub fn trusting(self, trusted: Vec<PeerId>) -> Authenticator {
         Authenticator { trusted, ..self }
     }
 
-    /// Refuses all peers without a seat but these.
+    /// Restricts the peers without a seat to `guests`.
     #[must_use]
     pub fn serving(self, guests: Guests) -> Authenticator {
         Authenticator { guests, ..self }
@@ -132,7 +132,8 @@ impl Authenticator {
         )
     }
 
-    /// The role of a peer that claims to have had seat `node` from epoch `since` on.
+    /// Verifies a peer's claim to have held the seat `node` since epoch `since`, and returns the
+    /// peer's role.
     fn admit(
         &self,
         node: NodeId,
@@ -149,21 +150,28 @@ impl Authenticator {
         let is_signed_by =
             |key: &PublicKey| key.verify(self.digest(node, challenge).as_bytes(), signature);
         if since > known.newest().since() {
-            // A replica that has missed the last signature of the closing header may have nobody
-            // else to get it from.
+            // The peer claims a key from a hand-over that we do not know yet. Admit it anyway if a
+            // cut has announced that key. We may have missed the last signature on the old
+            // committee's closing header, and this peer may be our only source for it.
             let is_announced = self.peer_book.announced().is_some_and(|key| is_signed_by(&key));
-            // A stolen identity must not take the place of a replica.
-            let is_named = self.trusted.contains(&challenge.speaker)
+            // Also admit a peer that the operator trusts, unless its peer id belongs to a known
+            // replica. Otherwise an attacker who had stolen that replica's libp2p key could take
+            // over its connection.
+            let is_trusted = self.trusted.contains(&challenge.speaker)
                 && self.peer_book.node(&challenge.speaker).is_none();
-            return match is_announced || is_named {
-                // One name for all who hold the announced key: they cannot be many peers.
-                true if is_announced => Ok(PeerRole::Member(Vec::new())),
-                true => Ok(PeerRole::Member(challenge.speaker.to_bytes())),
-                false => Err(format!(
-                    "it claims seat {node} from epoch {since} on, and that hand-over is not known \
-                     here yet"
-                )),
-            };
+            if is_announced {
+                // Identify every holder of the announced key by the same empty bytes. The swarm
+                // keeps only one peer id per member, so one key cannot be used to connect as many
+                // peers.
+                return Ok(PeerRole::Member(Vec::new()));
+            }
+            if is_trusted {
+                return Ok(PeerRole::Member(challenge.speaker.to_bytes()));
+            }
+            return Err(format!(
+                "it claims seat {node} from epoch {since} on, and that hand-over is not known \
+                 here yet"
+            ));
         }
         if !is_signed_by(&keys.ed25519) {
             return Err(format!("the proof is not signed by the consensus key of replica {node}"));
@@ -175,12 +183,12 @@ impl Authenticator {
             return Err("it is this node itself".to_owned());
         }
         if node == self.node {
-            // Two replicas with one key would sign conflicting votes.
+            // Two replicas with the same key would sign conflicting votes.
             return Err(format!(
                 "it holds the consensus key of replica {node}, which is ours: {DOUBLED}"
             ));
         }
-        if let Some(left) = self.peer_book.shut(node) {
+        if let Some(left) = self.peer_book.remaining_ban(node) {
             let seconds = left.as_secs();
             return Err(format!(
                 "replica {node} has sent invalid messages and is refused for {seconds} s"
@@ -210,7 +218,7 @@ impl Admission for Authenticator {
         }
     }
 
-    /// Verifies a proof. A replica's takes one signature check, some 50 µs.
+    /// Verifies a peer's proof. For a replica this takes one signature check, about 50 µs.
     fn judge(&self, challenge: &Challenge, proof: &[u8]) -> Result<PeerRole, String> {
         match Proof::from_bytes(proof, PROOF_BYTES_MAX) {
             Ok(Proof::Replica(node, signature)) => {
@@ -219,7 +227,8 @@ impl Admission for Authenticator {
             Ok(Proof::Successor(node, since, signature)) => {
                 self.admit(node, since, challenge, &signature)
             }
-            // Otherwise a stolen identity could take the replica's connection.
+            // Refuse a follower that has a replica's peer id. Otherwise an attacker who had stolen
+            // that replica's libp2p key could take over its connection.
             Ok(Proof::Follower) => match self.peer_book.node(&challenge.speaker) {
                 Some(node) => Err(format!(
                     "it has the peer id of replica {node}, but does not prove to have its \
@@ -232,8 +241,8 @@ impl Admission for Authenticator {
     }
 
     fn enter(&self, member: &[u8], peer: PeerId) {
-        // `judge` has made these bytes: a replica, or a peer that is let in to be asked for
-        // hand-overs.
+        // `judge` produced `member`. It encodes a replica's id, unless the peer was admitted only
+        // so that we can request hand-overs from it.
         let Ok(node) = NodeId::from_bytes(member, PROOF_BYTES_MAX) else {
             return self.peer_book.unbind(&peer);
         };

@@ -20,7 +20,7 @@ const BYTES_MAX: usize = 1024;
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum IdentityError {
-    /// It has a version that this release cannot read.
+    /// The file has a format version that this release cannot read.
     #[error(transparent)]
     Version(#[from] smt_base::version::Unsupported),
     /// The file or its directory cannot be accessed.
@@ -48,7 +48,7 @@ pub enum IdentityError {
     Malformed {
         /// The file.
         file: PathBuf,
-        /// What is wrong, without the content.
+        /// A description of the problem that does not quote the file's content.
         detail: String,
     },
     /// libp2p refuses the key.
@@ -82,10 +82,10 @@ impl Identity {
         Ok(Identity { seed, peer })
     }
 
-    /// Creates an identity in `dir` and the directory if needed.
+    /// Creates a new identity in `dir`, and creates the directory if needed.
     ///
     /// # Errors
-    /// [`IdentityError`]. An existing identity stays.
+    /// [`IdentityError`]. An existing identity is never overwritten.
     pub fn create(dir: &Path) -> Result<Identity, IdentityError> {
         let mut seed = Zeroizing::new([0u8; 32]);
         getrandom::fill(seed.as_mut()).map_err(IdentityError::Random)?;
@@ -133,7 +133,8 @@ impl Identity {
         };
         let text = smt_base::text::decode(&bytes).map_err(|error| malformed(&error.to_string()))?;
         smt_base::version::check_toml(&file, &bytes, VERSION)?;
-        // Only the message: the whole error quotes the line, and with it the secret.
+        // Report only the message. The full error quotes the offending line, which may hold the
+        // secret.
         let fields: Fields = toml::from_str(text).map_err(|error| malformed(error.message()))?;
         let mut seed = Zeroizing::new([0u8; 32]);
         hex::decode_to_slice(smt_base::text::without_0x(&fields.identity), seed.as_mut())

@@ -1,5 +1,5 @@
-//! Resolves host names in multiaddrs, since the swarm only uses IP addresses. Names are resolved
-//! again whenever a replica is missing: its address may have changed.
+//! Resolves host names in multiaddrs, because the swarm dials only IP addresses. Names are resolved
+//! again whenever a replica is missing, since its address may have changed.
 
 use smt_base::host::{Named, multiaddr, socket_addr};
 use smt_gossip::Multiaddr;
@@ -8,15 +8,16 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-/// Time limit for resolving all names. Without a network, a resolver takes longer.
-const PATIENCE: Duration = Duration::from_secs(5);
+/// The time limit for resolving the names. A resolver without network access would take longer to
+/// fail.
+const RESOLVE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Host names with their last known addresses.
 #[derive(Debug, Default)]
 pub struct Names(Mutex<BTreeMap<String, Vec<SocketAddr>>>);
 
 impl Names {
-    /// The names in these multiaddrs, not resolved yet.
+    /// Collects the host names in these multiaddrs, without resolving them.
     #[must_use]
     pub fn new<'a>(addrs: impl IntoIterator<Item = &'a Multiaddr>) -> Names {
         let texts =
@@ -24,7 +25,7 @@ impl Names {
         Names(Mutex::new(texts.map(|text| (text, Vec::new())).collect()))
     }
 
-    /// The multiaddr's own address, or those of its name.
+    /// Returns the IP address in `addr`, or the last resolved addresses of its host name.
     #[must_use]
     pub fn of(&self, addr: &Multiaddr) -> Vec<SocketAddr> {
         let text = addr.to_string();
@@ -40,7 +41,7 @@ impl Names {
         }
     }
 
-    /// As [`Names::of`], in multiaddrs.
+    /// Returns the addresses of [`Names::of`] as multiaddrs.
     #[must_use]
     pub fn multiaddrs(&self, addr: &Multiaddr) -> Vec<Multiaddr> {
         self.of(addr).into_iter().map(multiaddr).collect()
@@ -53,7 +54,8 @@ impl Names {
             self.0.lock().unwrap_or_else(PoisonError::into_inner).keys().cloned().collect();
         let looks = texts.into_iter().map(|text| async move {
             let Named { host, port, fits } = Named::read(&text)?;
-            let found = tokio::time::timeout(PATIENCE, tokio::net::lookup_host((host, port))).await;
+            let found =
+                tokio::time::timeout(RESOLVE_TIMEOUT, tokio::net::lookup_host((host, port))).await;
             let why = match found {
                 Ok(Ok(found)) => {
                     let mut found: Vec<SocketAddr> = found.filter(fits).collect();

@@ -1,4 +1,4 @@
-//! Maps peers to replicas, and records which replicas are refused.
+//! Maps libp2p peer ids to replicas, and records which replicas are banned.
 
 use super::faults::Faults;
 use smt_gossip::PeerId;
@@ -8,13 +8,13 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{PoisonError, RwLock, RwLockReadGuard};
 use std::time::{Duration, Instant};
 
-/// Each replica has one peer and each peer one replica, so there are at most as many entries as
-/// replicas in the genesis.
+/// A one-to-one map between replicas and peer ids. It has at most as many entries as the genesis
+/// has seats.
 #[derive(Debug, Default)]
 pub struct PeerBook {
     tables: RwLock<Tables>,
     faults: Faults,
-    /// The key that a cut of the own shard has announced for a seat.
+    /// The new key that a cut of this node's shard has announced for a seat.
     announced: RwLock<Option<PublicKey>>,
 }
 
@@ -25,7 +25,7 @@ struct Tables {
 }
 
 impl PeerBook {
-    /// Starts with the address book. A handshake overrides it.
+    /// Creates the map from the address book's entries. Later handshakes override them.
     pub fn new(known: impl IntoIterator<Item = (NodeId, PeerId)>) -> PeerBook {
         let peer_book = PeerBook::default();
         for (node, peer) in known {
@@ -34,27 +34,28 @@ impl PeerBook {
         peer_book
     }
 
-    /// Locks the tables. Each change is complete before the lock is released.
+    /// Locks the tables for reading. Poisoning is ignored, because each change is complete before
+    /// the lock is released.
     fn read(&self) -> RwLockReadGuard<'_, Tables> {
         self.tables.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A replica's peer.
+    /// Returns the peer id of a replica.
     #[must_use]
     pub fn peer(&self, node: NodeId) -> Option<PeerId> {
         self.read().peers.get(&node).copied()
     }
 
-    /// A peer's replica.
+    /// Returns the replica that has this peer id.
     #[must_use]
     pub fn node(&self, peer: &PeerId) -> Option<NodeId> {
         self.read().nodes.get(peer).copied()
     }
 
-    /// A peer's replica, unless it is refused.
+    /// Returns the replica that has this peer id, unless it is banned.
     #[must_use]
     pub fn speaker(&self, peer: &PeerId) -> Option<NodeId> {
-        self.node(peer).filter(|node| self.shut(*node).is_none())
+        self.node(peer).filter(|node| self.remaining_ban(*node).is_none())
     }
 
     /// Counts an invalid message of `node`. Returns whether it must be disconnected now.
@@ -62,9 +63,9 @@ impl PeerBook {
         self.faults.fault(node, Instant::now())
     }
 
-    /// How much longer `node` is refused.
-    pub(crate) fn shut(&self, node: NodeId) -> Option<Duration> {
-        self.faults.shut(node, Instant::now())
+    /// Returns the remaining time of the ban on `node`, or `None` if it is not banned.
+    pub(crate) fn remaining_ban(&self, node: NodeId) -> Option<Duration> {
+        self.faults.remaining_ban(node, Instant::now())
     }
 
     /// Number of invalid messages from `node`.
@@ -95,13 +96,13 @@ impl PeerBook {
         peers.into_iter().filter_map(|peer| Some((self.node(&peer)?, peer))).collect()
     }
 
-    /// The key that a cut of the own shard has announced for a seat, until its committee takes over
-    /// here.
+    /// Returns the new key that a cut of this node's shard has announced for a seat, until the new
+    /// committee takes over here.
     pub(super) fn announced(&self) -> Option<PublicKey> {
         *self.announced.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Sets that key.
+    /// Sets or clears the new key that a cut has announced for a seat.
     pub(crate) fn announce(&self, key: Option<PublicKey>) {
         *self.announced.write().unwrap_or_else(PoisonError::into_inner) = key;
     }
@@ -114,8 +115,8 @@ impl PeerBook {
         }
     }
 
-    /// Records that `peer` has proven to be `node`. Returns the replica's previous peer, if it was
-    /// another.
+    /// Records that `peer` has proven to be `node`. Returns the replica's previous peer id, if it
+    /// had a different one.
     pub fn bind(&self, node: NodeId, peer: PeerId) -> Option<PeerId> {
         if self.node(&peer) == Some(node) {
             return None;

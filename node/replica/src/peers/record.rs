@@ -1,16 +1,17 @@
-//! Address records: a replica signs its addresses with its consensus key, so anybody can pass them
-//! on.
+//! Address records. A replica signs its addresses with its consensus key, so that anybody can pass
+//! them on.
 //!
 //! ```text
 //! record = node · peer id · sequence number: u64 · 1 to ADDRESSES_MAX addresses, each an IP address and a port
 //! signed = BLAKE3 in the domain `AddressRecord` of (genesis hash, record)
 //! ```
 //!
-//! The record with the highest sequence number counts. An honest replica never signs two with the
-//! same number; if it happens, the higher digest counts, so that all nodes agree. A record only
-//! tells where to connect: the handshake proves who answers. The harm of false records is limited:
-//! addresses must be those of single machines, there are at most [`ADDRESSES_MAX`], and failed
-//! connections are retried ever more rarely.
+//! The record with the highest sequence number wins. An honest replica never signs two with the
+//! same number. If that happens, the higher digest wins, so that all nodes agree.
+//!
+//! A record only tells where to connect, and the handshake proves who answers there. So false
+//! records do little harm: each address must be that of a single machine, there are at most
+//! [`ADDRESSES_MAX`], and failed dials are retried with backoff.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::Roster;
@@ -33,7 +34,7 @@ pub struct AddressRecord {
     /// The replica.
     pub node: NodeId,
     peer: Bounded<u8, PEER_BYTES_MAX>,
-    /// Increases with each record of the replica.
+    /// The sequence number, which increases with each record of the replica.
     pub sequence: u64,
     addresses: Bounded<(IpAddr, u16), ADDRESSES_MAX>,
 }
@@ -50,19 +51,19 @@ pub struct SignedRecord {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RecordError {
-    /// It cannot be decoded.
+    /// The record cannot be decoded.
     #[error("not an address record")]
     Malformed(#[from] DecodeError),
     /// The genesis has no such replica.
     #[error("the address record is for replica {0}, which is not in the genesis")]
     NoSuchReplica(NodeId),
-    /// It has no valid peer id.
+    /// The record has no valid peer id.
     #[error("the address record of replica {0} has no valid peer id")]
     Peer(NodeId),
-    /// It has no address, or one that must not be dialled.
+    /// The record has no address, or has one that must not be dialled.
     #[error("the address record of replica {0} has no address that other machines can dial")]
     Address(NodeId),
-    /// It is signed by a key that has been replaced.
+    /// The record is signed by a key that has been replaced.
     #[error("the address record of replica {0} is signed by an earlier key of that seat")]
     Replaced(NodeId),
     /// The signature is invalid.
@@ -123,7 +124,7 @@ impl AddressRecord {
         SignedRecord { record: self, signature }
     }
 
-    /// Whether it has addresses, and [`is_plain`] holds for all of them.
+    /// Returns whether the record has at least one address, and [`is_plain`] holds for all of them.
     #[must_use]
     pub fn is_plain(&self, loopback: bool) -> bool {
         let plain = |(ip, port): &(IpAddr, u16)| is_plain(SocketAddr::new(*ip, *port), loopback);
@@ -131,8 +132,8 @@ impl AddressRecord {
     }
 }
 
-/// Whether this is the address of a single machine. Loopback counts only for nodes on the same
-/// machine: others would connect to themselves.
+/// Returns whether `addr` is the dialable address of a single machine. A loopback address is
+/// accepted only if `loopback` is set, because a node on another machine would connect to itself.
 #[must_use]
 pub fn is_plain(addr: SocketAddr, loopback: bool) -> bool {
     let ip = addr.ip();
@@ -145,8 +146,8 @@ pub fn is_plain(addr: SocketAddr, loopback: bool) -> bool {
 }
 
 impl SignedRecord {
-    /// Verifies a record and returns its key. `loopback`: whether this node itself uses its
-    /// machine's loopback address.
+    /// Verifies a record, and returns the seat's current key, which must have signed it. `loopback`
+    /// tells whether this node itself uses a loopback address, and so may accept one.
     ///
     /// Takes one signature check, some 50 µs.
     ///
@@ -181,7 +182,7 @@ impl SignedRecord {
         }
     }
 
-    /// Whether this record replaces `other`, of the same replica.
+    /// Returns whether this record replaces `other`, which must be a record of the same replica.
     #[must_use]
     pub fn supersedes(&self, other: &SignedRecord, genesis_hash: Digest) -> bool {
         let rank =

@@ -20,7 +20,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 pub const PAGE_MAX: usize = 64;
 /// Name of the file in the state directory.
 pub const FILE: &str = "addresses";
-/// Maximum number of records in the file: more than any genesis has replicas.
+/// The most records in the file, which is more than any genesis has replicas.
 const FILE_RECORDS_MAX: usize = 1 << 20;
 /// Maximum length of the file in bytes.
 const FILE_BYTES_MAX: usize = FILE_RECORDS_MAX * RECORD_BYTES_MAX;
@@ -31,18 +31,20 @@ pub struct Records {
     genesis_hash: Digest,
     roster: Roster,
     loopback: bool,
-    /// Each with its key. A record counts as long as that key has its seat.
+    /// The newest record of each replica, with the key that signed it. A record is valid only while
+    /// that key holds the seat.
     newest: RwLock<BTreeMap<NodeId, (PublicKey, SignedRecord)>>,
 }
 
 impl Records {
-    /// An empty table. `loopback`: whether this node uses its machine's loopback address.
+    /// Creates an empty table. `loopback` tells whether this node uses a loopback address, and so
+    /// accepts such addresses in records.
     #[must_use]
     pub fn new(genesis_hash: Digest, network: Arc<Network>, loopback: bool) -> Records {
         Records { genesis_hash, roster: Roster::new(&network), loopback, newest: RwLock::default() }
     }
 
-    /// The same with the committees of `roster`.
+    /// Uses the committees of the shared `roster` instead of only those of the genesis.
     #[must_use]
     pub fn sharing(self, roster: Roster) -> Records {
         Records { roster, ..self }
@@ -56,7 +58,7 @@ impl Records {
         self.take(SignedRecord::from_bytes(bytes, RECORD_BYTES_MAX)?)
     }
 
-    /// The same for a decoded record.
+    /// Verifies and adds a decoded record. Returns it if it is new.
     ///
     /// # Errors
     /// [`RecordError`].
@@ -70,8 +72,9 @@ impl Records {
         Ok(self.keep(key, signed).then_some(record))
     }
 
-    /// The record in `bytes`, if replica `node` has signed it with another identity than `peer`,
-    /// even if it is not the newest.
+    /// Looks for signs of a second node that runs with our consensus key. Returns the record in
+    /// `bytes` if it is validly signed for our seat `node`, but names a peer id other than our own,
+    /// `peer`. The record need not be the newest.
     pub(super) fn double(&self, node: NodeId, peer: PeerId, bytes: &[u8]) -> Option<AddressRecord> {
         let signed = SignedRecord::from_bytes(bytes, RECORD_BYTES_MAX).ok()?;
         let is_other =
@@ -89,6 +92,7 @@ impl Records {
             .cloned()
     }
 
+    /// Returns the stored record only if the key that signed it still holds the seat.
     fn current<'a>(
         &self,
         (key, signed): &'a (PublicKey, SignedRecord),
@@ -132,7 +136,8 @@ impl Records {
         }
     }
 
-    /// Up to [`PAGE_MAX`] records of the replicas in `triangle` after `after`, in their order.
+    /// Returns up to [`PAGE_MAX`] encoded records of the replicas in `triangle`, in replica order,
+    /// starting after the replica `after`.
     #[must_use]
     pub fn page(&self, triangle: ShardAddress, after: Option<NodeId>) -> Vec<Vec<u8>> {
         let newest = self.newest.read().unwrap_or_else(PoisonError::into_inner);
@@ -144,8 +149,8 @@ impl Records {
         current.take(PAGE_MAX).map(smt_types::Canonical::to_bytes).collect()
     }
 
-    /// Reads the file. Returns the number of invalid records in it. One whose key has since lost
-    /// its seat is only out of date.
+    /// Loads the file, and returns the number of invalid records in it. A record whose key has
+    /// since lost its seat is skipped, but not counted as invalid.
     ///
     /// # Errors
     /// An error of the file system. A missing file counts as empty.

@@ -1,10 +1,13 @@
-//! Decides when to ask which replica for address records. Bookkeeping for [`super::discovery`],
-//! without clock, network or disk.
+//! Decides when to ask which replica for address records, and when to save them. This is the
+//! bookkeeping for [`super::discovery`], without clock, network or disk.
 //!
 //! Each replica gets one request at a time and at most one per [`ASKED_MIN`], and no request waits
-//! for another replica. So a replica that reconnects all the time, answers slowly or always has
-//! news does not delay the others. In addition, a random replica is asked at `draw_at`. Events may
-//! bring this moment forward, but never delay it.
+//! for another replica. So a replica that keeps reconnecting, answers slowly or always has new
+//! records does not delay the others. In addition, a random replica is asked at `draw_at`. Events
+//! may bring that moment forward, but never delay it.
+//!
+//! A *partner* is a replica that this node stays connected to. The parameter `lot` is always a
+//! random number for jitter.
 
 use smt_types::message::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,7 +20,7 @@ pub(super) const SAVED_MIN: Duration = Duration::from_secs(2);
 /// First wait before asking a random replica while partners are missing. It doubles up to
 /// [`MISSING_MAX`].
 const MISSING_MIN: Duration = Duration::from_millis(500);
-/// Longest such wait.
+/// The longest wait before asking a random replica while partners are missing.
 const MISSING_MAX: Duration = Duration::from_secs(15);
 /// Wait between random requests when no partner is missing.
 const SETTLED: Duration = Duration::from_secs(60);
@@ -35,7 +38,7 @@ pub(super) struct Schedule {
 }
 
 impl Schedule {
-    /// `lot`: a random number, here and below.
+    /// Creates a schedule whose first random request is due soon.
     pub(super) fn new(now: Instant, lot: u8) -> Schedule {
         Schedule {
             wanted: BTreeSet::new(),
@@ -48,13 +51,14 @@ impl Schedule {
         }
     }
 
-    /// A replica has connected: ask it, and soon another one, which may know more.
+    /// Schedules a request to a replica that has just connected, and soon afterwards one to a
+    /// random replica, which may know more.
     pub(super) fn met(&mut self, node: NodeId, now: Instant, lot: u8) {
         self.want(node);
         self.hurry(now, lot);
     }
 
-    /// Asks a random replica soon.
+    /// Resets the backoff, so that a random replica is asked soon.
     pub(super) fn hurry(&mut self, now: Instant, lot: u8) {
         self.wait = MISSING_MIN;
         self.draw_at = self.draw_at.min(later(now, jitter(MISSING_MIN, lot)));
@@ -69,7 +73,8 @@ impl Schedule {
         self.asked.get(node).map(|at| later(*at, ASKED_MIN))
     }
 
-    /// A replica to be asked now; [`Schedule::done`] has to follow.
+    /// Returns a replica that is due for a request, and marks the request as running. The caller
+    /// must call [`Schedule::done`] when it ends.
     pub(super) fn next(&mut self, now: Instant) -> Option<NodeId> {
         let may = |node: &&NodeId| {
             !self.under_way.contains(*node) && self.due(node).is_none_or(|due| due <= now)
@@ -81,12 +86,13 @@ impl Schedule {
         Some(node)
     }
 
-    /// The request to this replica has ended.
+    /// Records that the request to `node` has ended.
     pub(super) fn done(&mut self, node: NodeId) {
         self.under_way.remove(&node);
     }
 
-    /// Whether to ask a random replica now. `is_settled`: no partner is missing.
+    /// Returns whether it is time to ask a random replica, and if so schedules the next such
+    /// request. `is_settled` returns `true` if no partner is missing.
     pub(super) fn draw(
         &mut self,
         now: Instant,
@@ -102,13 +108,13 @@ impl Schedule {
         true
     }
 
-    /// There are records to save.
+    /// Schedules a write of the file, because new records have arrived.
     pub(super) fn news(&mut self, now: Instant) {
         let soonest = self.saved.map_or(now, |saved| later(saved, SAVED_MIN).max(now));
         self.save_at.get_or_insert(soonest);
     }
 
-    /// Whether to save now.
+    /// Returns whether the file should be written now, and if so counts the write as done.
     pub(super) fn save(&mut self, now: Instant) -> bool {
         let due = self.save_at.is_some_and(|at| at <= now);
         if due {
@@ -118,8 +124,8 @@ impl Schedule {
         due
     }
 
-    /// When to look again if nothing happens before. Running requests end with an event of their
-    /// own.
+    /// Returns when the next request or write is due. Replicas with a running request are left out,
+    /// because the end of that request wakes the caller anyway.
     pub(super) fn wake(&self) -> Instant {
         let waiting = self.wanted.iter().filter(|node| !self.under_way.contains(*node));
         let due = waiting.filter_map(|node| self.due(node));
@@ -132,7 +138,8 @@ fn later(at: Instant, by: Duration) -> Instant {
     at.checked_add(by).unwrap_or(at)
 }
 
-/// Between half of `whole` and all of it, so that nodes that start together do not ask together.
+/// Returns a random duration between half of `whole` and all of it, so that nodes that start
+/// together do not send their requests together.
 fn jitter(whole: Duration, lot: u8) -> Duration {
     let half = whole.checked_div(2).unwrap_or_default();
     half.saturating_add(half.saturating_mul(u32::from(lot)).checked_div(255).unwrap_or_default())

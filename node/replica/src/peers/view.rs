@@ -18,33 +18,33 @@ pub struct NetworkView {
     pub genesis: Arc<Genesis>,
     /// The genesis hash.
     pub genesis_hash: Digest,
-    /// Shards, and the committees of genesis.
+    /// The shards and their committees at genesis.
     pub network: Arc<Network>,
-    /// The committees since.
+    /// The committees of all shards, as updated by hand-overs since genesis.
     pub roster: Roster,
-    /// Which peer is which replica.
+    /// The map between peer ids and replicas.
     pub peer_book: Arc<PeerBook>,
     /// The replicas' address records.
     pub records: Arc<Records>,
     /// The process's clock.
     pub clock: Clock,
-    /// What else is known.
+    /// Further information from the command that started the node.
     pub about: About,
-    /// The keys for proofs, if the network has any. Reading them is slow, so it waits for the first
-    /// proof.
+    /// The keys for proofs, if the network has any. Loading them is slow, so it is deferred until
+    /// the first proof.
     pub proof_key: OnceLock<Option<NetworkKey>>,
 }
 
 /// What the command that has started a node knows about the network.
 #[derive(Debug, Default)]
 pub struct About {
-    /// The operator of each seat, by the address book.
+    /// The operator of each seat, according to the address book.
     pub operators: BTreeMap<NodeId, String>,
-    /// The address of each seat, by the address book.
+    /// The address of each seat, according to the address book.
     pub addresses: BTreeMap<NodeId, PeerAddr>,
     /// The funded accounts of `smt-node dev`.
     pub accounts: Vec<DevelopmentAccount>,
-    /// Whether `smt-node dev` runs a prover, or why not.
+    /// Whether `smt-node dev` runs a prover, or the reason why it does not.
     pub prover: OnceLock<Result<(), String>>,
 }
 

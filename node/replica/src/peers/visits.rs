@@ -1,9 +1,12 @@
-//! Connects to shards outside the own district while clients' requests are forwarded to them.
-//! Credits need no visits, because they travel between partners.
+//! Connects to distant shards while clients' requests are being forwarded to them. A node is
+//! permanently connected only to its *partners*, most of which are in its *district*, the triangle
+//! of 27 shards that it belongs to. Credits need no further connections, because they travel
+//! between partners.
 //!
-//! A *visit* dials the replica of the own index, and all of the shard if that one does not answer.
-//! If none does, it looks for newer address records. Replicas know those of adjacent shards, so the
-//! search walks towards the shard in at most seven steps.
+//! A *visit* is a temporary connection to a shard. It dials the replica with the same index as this
+//! node, and then the whole committee if that replica does not answer. If none answers, it searches
+//! for newer address records. Replicas know the records of adjacent shards, so the search walks
+//! towards the shard in at most seven steps.
 //!
 //! Within its district, a replica visits a shard only if its partner there is not enough for a
 //! forwarded request.
@@ -21,20 +24,20 @@ use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
 use tracing::debug;
 
-/// Shards that are visited at a time. One more ends the visit that was used longest ago.
+/// The most shards visited at a time. A further visit ends the least recently used one.
 const VISITS_MAX: usize = 1_024;
-/// Searches for addresses at a time.
+/// The most concurrent searches for addresses.
 const SEARCHES_MAX: usize = 64;
 /// A visit ends when it has not been used for this long. No forwarded request takes longer.
 const IDLE: Duration = Duration::from_secs(120);
-/// Time between two searches for one shard.
+/// The shortest interval between two searches for the same shard.
 const SEARCHES_APART: Duration = Duration::from_secs(10);
-/// How long a dialled replica has before others are tried.
+/// How long to wait for a dialled replica before trying others.
 const CONNECTING: Duration = Duration::from_secs(1);
-/// How long after the start of a search requests wait for it.
-const PATIENCE: Duration = Duration::from_secs(4);
-/// Interval between two looks at the connections.
-const LOOK: Duration = Duration::from_millis(10);
+/// How long requests wait for a search, counted from its start.
+const SEARCH_WAIT_MAX: Duration = Duration::from_secs(4);
+/// The interval at which a waiting request polls for a connection.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// A node's visits.
 pub struct Visits {
@@ -59,7 +62,8 @@ impl Visits {
         Arc::new(Visits { node, swarm, view, searches, shards: Mutex::default() })
     }
 
-    /// Waits a few seconds at most until some replica of a distant shard is connected.
+    /// Dials `shard` if it is outside our district, and waits up to a few seconds until one of its
+    /// replicas is connected.
     pub async fn reach(self: &Arc<Self>, shard: ShardAddress) {
         if self.is_near(shard) {
             return;
@@ -67,13 +71,15 @@ impl Visits {
         let Some(counterpart) = self.counterpart(shard) else { return };
         self.dial(counterpart);
         if let Some(since) = self.search_if_unreached(shard) {
-            self.wait(shard, PATIENCE.saturating_sub(since.elapsed())).await;
+            self.wait(shard, SEARCH_WAIT_MAX.saturating_sub(since.elapsed())).await;
         }
     }
 
-    /// Dials a further replica of a shard, because the usual one has failed or needs a witness.
-    /// Waits for it only the first time, and only if the shard is alive, so that dead replicas do
-    /// not slow requests down.
+    /// Dials `node` as an additional replica of its shard. This is needed when the usual replica
+    /// has failed, or when a read needs answers from a quorum.
+    ///
+    /// It waits for the connection only on the first attempt, and only if another replica of the
+    /// shard is connected. That keeps dead replicas from slowing requests down.
     pub async fn reach_another(&self, node: NodeId) {
         let is_partner =
             || self.node.is_follower() || self.view.network.partners(self.node).contains(&node);
@@ -92,8 +98,8 @@ impl Visits {
         self.view.peer_book.peer(node).filter(|peer| self.swarm.version(peer).is_some())
     }
 
-    /// Ends idle visits, and looks for partners that no connected replica knows, until the task is
-    /// aborted.
+    /// Periodically ends idle visits, and searches for a partner shard to which this node has no
+    /// connection. Runs until the task is aborted.
     pub(crate) async fn run(self: Arc<Self>) {
         loop {
             tokio::time::sleep(SEARCHES_APART).await;
@@ -115,12 +121,13 @@ impl Visits {
         district(shard) == district(self.node.shard)
     }
 
-    /// Each change is complete before the lock is released.
+    /// Locks the table of visits. Poisoning is ignored, because each change is complete before the
+    /// lock is released.
     fn shards(&self) -> MutexGuard<'_, BTreeMap<ShardAddress, Visit>> {
         self.shards.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Begins or prolongs a visit.
+    /// Starts or prolongs the visit to `shard`, and applies `change` to it.
     fn with_visit<T>(&self, shard: ShardAddress, change: impl FnOnce(&mut Visit) -> T) -> T {
         let mut shards = self.shards();
         if shards.len() >= VISITS_MAX && !shards.contains_key(&shard) {
@@ -163,7 +170,8 @@ impl Visits {
                 .as_ref()
                 .and_then(|record| record.peer())
                 .or(listed.map(|entry| entry.peer))?;
-            // A record may claim the peer id of another replica.
+            // Never dial ourselves, or a peer id that belongs to another replica, which a false
+            // record may claim.
             if node == self.node
                 || self.view.peer_book.node(&peer).is_some_and(|owner| owner != node)
             {
@@ -184,6 +192,8 @@ impl Visits {
         })
     }
 
+    /// Returns the replica of `shard` to dial first, which is the one with the same index as this
+    /// node, modulo the committee's size.
     fn counterpart(&self, shard: ShardAddress) -> Option<NodeId> {
         let size = self.view.network.committee(shard)?.size();
         self.view.network.seats(shard).nth(usize::from(self.node.replica.0).checked_rem(size)?)
@@ -202,7 +212,8 @@ impl Visits {
         wait_until(patience, || self.connected(shard).is_some()).await;
     }
 
-    /// Returns when the last search for a shard began, unless the shard is connected.
+    /// Starts a search for a shard that is not connected, unless one began recently. Returns when
+    /// the latest search began, or `None` if the shard is connected.
     fn search_if_unreached(self: &Arc<Self>, shard: ShardAddress) -> Option<Instant> {
         if self.connected(shard).is_some() {
             return None;
@@ -239,12 +250,14 @@ impl Visits {
         self.connected(shard)
     }
 
-    /// Connects to a shard by way of ever nearer ones. Each walk draws its way, so a dead or lying
-    /// replica does not stop the next.
+    /// Connects to `target` by walking through ever nearer shards and requesting address records at
+    /// each. Every walk picks a random route, so a dead or Byzantine replica cannot block the next
+    /// attempt.
     async fn walk_to(&self, target: ShardAddress) -> Option<()> {
         let random = RandomState::new();
         let connected = self.view.peer_book.among(self.swarm.connected());
-        // The own committee knows the same shards as this node.
+        // The guide is the replica that we ask for address records next. Prefer one from another
+        // shard at first, because our own committee knows only the same shards as we do.
         let order =
             |(node, _): &(NodeId, PeerId)| (node.shard == self.node.shard, random.hash_one(node));
         let (mut guide, mut peer) = connected.into_iter().min_by_key(order)?;
@@ -269,6 +282,6 @@ impl Visits {
 async fn wait_until(patience: Duration, is_done: impl Fn() -> bool) {
     let since = Instant::now();
     while !is_done() && since.elapsed() < patience {
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

@@ -1,4 +1,5 @@
-//! Counts the operations that have run, and keeps the newest.
+//! Counts the operations that have run in each *step*, a fixed interval of time, and keeps the
+//! newest operations.
 
 use super::steps::{Steps, step_starts};
 use smt_api::schema::LISTED_MAX;
@@ -8,7 +9,8 @@ use smt_types::{Address, OperationId};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-/// Most objects whose operations are counted in a step. A busy object is among the first that come.
+/// The most objects whose operations are counted in one step. Later objects are left out, which is
+/// acceptable because a busy object appears early.
 const OBJECTS_MAX: usize = 1_024;
 
 /// An operation that has run.
@@ -22,9 +24,9 @@ pub struct RanOperation {
     pub ordinal: u64,
     /// Its method.
     pub method: u32,
-    /// Who has signed, paid or sent it.
+    /// The account that signed the operation, or that sent the payment or message.
     pub caller: Option<Address>,
-    /// The stamp of its entry.
+    /// The timestamp of the operation's log entry, in microseconds since 1970.
     pub time_us: u64,
     /// Whether it has failed.
     pub has_failed: bool,
@@ -53,23 +55,24 @@ impl RanOperation {
     }
 }
 
-/// The operations of a step. A copy is cheap.
+/// The totals of the operations in one step. Cloning is cheap.
 #[derive(Clone, Debug, Default)]
 pub struct OperationStep {
-    /// Their number.
+    /// The number of operations.
     pub count: u64,
-    /// The fuel that the log's items have taken from the budget.
+    /// The fuel that the log's items have taken from the shard's budget.
     pub fuel: u64,
-    /// The bytes that they have taken.
+    /// The bytes that the log's items have taken from the shard's budget.
     pub bytes: u64,
-    /// Their number by object.
+    /// The number of operations per object.
     pub objects: Arc<BTreeMap<Address, u64>>,
 }
 
 /// The newest operations, and how many there were.
 #[derive(Debug, Default)]
 pub struct RecentOperations {
-    /// Position of the last entry. One can run twice if the replica's state is replaced.
+    /// The log position of the last recorded entry. It filters duplicates, because an entry can run
+    /// twice if the replica's state is replaced.
     position: u64,
     newest: VecDeque<RanOperation>,
     steps: Steps<OperationStep>,
@@ -82,20 +85,21 @@ impl RecentOperations {
         self.newest.iter().copied().collect()
     }
 
-    /// The step that has this time.
+    /// Returns the totals of the step that contains `time_us`.
     #[must_use]
     pub fn step(&self, time_us: u64) -> OperationStep {
         self.steps.get(time_us).cloned().unwrap_or_default()
     }
 
-    /// All steps of a series up to `now_us`.
+    /// Returns the totals of the recent steps up to `now_us`, oldest first.
     #[must_use]
     pub fn steps(&self, now_us: u64) -> Vec<OperationStep> {
         step_starts(now_us).map(|start| self.step(start)).collect()
     }
 
-    /// An entry has run. It counts at its own time, so a replica that catches up shows no peak. If
-    /// the shard's time is ahead, it counts now.
+    /// Records the operations of a log entry that has run. They are counted at the entry's
+    /// timestamp, so a replica that is catching up shows no false peak. A timestamp in the future
+    /// is clamped to `now_us`.
     pub(crate) fn note(&mut self, entry: &Entry, executed: &Executed, now_us: u64) {
         let (position, time_us) =
             (entry.signed.header.position, entry.signed.header.dense.time_us.min(now_us));

@@ -1,8 +1,9 @@
-//! Measures the time to `final` of the payments that clients have submitted here.
+//! Measures the time to `final` of the payments that clients have submitted to this replica, and
+//! sums it up per *step*, a fixed interval of time.
 //!
-//! Only their gateway can do that: other replicas do not see a payment arrive, have other clocks,
-//! and may learn late that it is final. A payment costs a few look-ups in hash maps, and no write
-//! to the store.
+//! Only a payment's gateway can measure this. Other replicas do not see the payment arrive, have
+//! different clocks, and may learn late that it is final. A payment costs a few hash map lookups
+//! and no write to the store.
 
 use super::steps::Steps;
 use smt_api::schema::LISTED_MAX;
@@ -11,7 +12,7 @@ use smt_types::{Digest, PaymentId};
 use std::collections::{HashMap, VecDeque};
 use std::time::{Duration, Instant};
 
-/// Payments in one generation of timers, which then takes 2 MB.
+/// The most payments in one generation of timers. A full generation takes 2 MB.
 const GENERATION_MAX: usize = 50_000;
 
 /// A payment that was submitted here and has become final.
@@ -19,9 +20,9 @@ const GENERATION_MAX: usize = 50_000;
 pub struct FinalPayment {
     /// Header digest of its batch.
     pub batch: Digest,
-    /// Its index in that.
+    /// The payment's index in its batch.
     pub index: u16,
-    /// Its time to `final`.
+    /// The time from the payment's arrival until it was final, in microseconds.
     pub final_us: u64,
     /// When it became final, microseconds since 1970.
     pub time_us: u64,
@@ -30,13 +31,13 @@ pub struct FinalPayment {
 /// The payments that have become final in a step.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PaymentStep {
-    /// Those of the whole shard.
+    /// The number of final payments in the whole shard.
     pub count: u64,
-    /// Those that were submitted here.
+    /// The number of final payments that were submitted to this replica.
     pub timed: u64,
-    /// The sum of their times to `final`.
+    /// The sum of the times to `final` of the payments submitted here, in microseconds.
     pub sum_us: u64,
-    /// The longest of these times.
+    /// The longest time to `final` of a payment submitted here, in microseconds.
     pub max_us: u64,
 }
 
@@ -49,7 +50,8 @@ enum Timer {
 /// The newest payments and their times.
 #[derive(Debug, Default)]
 pub struct RecentPayments {
-    /// The new generation and the old one, by [`key`].
+    /// The current and the previous generation of timers, keyed by [`key`]. When the current one is
+    /// full, the previous one is discarded.
     timers: [HashMap<u64, Timer>; 2],
     newest: VecDeque<FinalPayment>,
     steps: Steps<PaymentStep>,
@@ -57,8 +59,8 @@ pub struct RecentPayments {
     pub latencies: Latencies,
 }
 
-/// The beginning of an id. A payer who finds a collision only confuses the times of two own
-/// payments.
+/// Shortens a payment id to its first eight bytes. A payer who finds a collision only mixes up the
+/// timings of two of their own payments.
 fn key(id: &PaymentId) -> u64 {
     id.0.0.first_chunk().copied().map_or(0, u64::from_le_bytes)
 }
@@ -83,13 +85,14 @@ impl RecentPayments {
         self.newest.iter().copied().collect()
     }
 
-    /// The step that has this time.
+    /// Returns the totals of the step that contains `time_us`.
     #[must_use]
     pub fn step(&self, time_us: u64) -> PaymentStep {
         self.steps.get(time_us).copied().unwrap_or_default()
     }
 
-    /// The core has accepted a payment. If it was submitted before, the first arrival counts.
+    /// Starts the timer of a payment that the core has accepted. If the payment was submitted
+    /// before, its first arrival counts.
     pub(crate) fn start(&mut self, id: &PaymentId, arrived: Instant) {
         let [new, old] = &mut self.timers;
         if new.len() >= GENERATION_MAX {
@@ -101,12 +104,14 @@ impl RecentPayments {
         }
     }
 
-    /// The core has given a payment up. If it comes again, it starts anew.
+    /// Removes the timer of a payment that the core has abandoned, so that a resubmission is timed
+    /// afresh.
     pub(crate) fn cancel(&mut self, id: &PaymentId) {
         self.timers.iter_mut().for_each(|timers| _ = timers.remove(&key(id)));
     }
 
-    /// Payments of a batch are final `now`, which is `now_us` since 1970.
+    /// Records that payments of `batch` have become final. `now` and `now_us` are the current
+    /// monotonic and wall-clock time.
     pub(crate) fn finish(
         &mut self,
         batch: Digest,

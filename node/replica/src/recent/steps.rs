@@ -1,5 +1,5 @@
-//! Sums over steps of time. Steps begin at multiples of their length, so those of different
-//! replicas can be added.
+//! Totals over *steps*, which are fixed intervals of time. Steps begin at multiples of their
+//! length, so the totals of different replicas can be added.
 
 use smt_api::schema::{STEP_MS, STEPS_MAX};
 use std::collections::BTreeMap;
@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 /// Length of a step.
 pub const STEP_US: u64 = STEP_MS as u64 * 1_000;
 
-/// When the steps of a series up to `now_us` begin, oldest first.
+/// Returns the start times of the recent steps up to `now_us`, oldest first.
 pub fn step_starts(now_us: u64) -> impl Iterator<Item = u64> {
     let steps =
         (0..STEPS_MAX).rev().filter_map(move |age| (now_us / STEP_US).checked_sub(age.into()));

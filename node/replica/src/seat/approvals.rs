@@ -1,5 +1,6 @@
-//! The operator's approvals: `STATE/approvals/seat-FINGERPRINT`, `rules-N` and `budgets-N`, each an
-//! [`Approval`] in canonical bytes.
+//! The changes of seats, rules and budgets that the node's operator has approved. Each is a file
+//! `STATE/approvals/seat-FINGERPRINT`, `rules-N` or `budgets-N` with an [`Approval`] in canonical
+//! bytes.
 //!
 //! Commands write and delete these files, and the running node reads them. So an approval survives
 //! a restart, and approving requires write access to the state directory.
@@ -12,7 +13,7 @@ use std::os::unix::fs::{MetadataExt as _, lchown};
 use std::path::{Path, PathBuf};
 use std::{fmt, fs, io};
 
-/// Longest file, bytes.
+/// The largest approval file, in bytes.
 const BYTES_MAX: usize = 1024;
 
 /// What the operator has approved, and for how long.
@@ -20,7 +21,7 @@ const BYTES_MAX: usize = 1024;
 pub struct Approval {
     /// The change.
     pub change: Reconfiguration,
-    /// The first epoch in which the approval does not hold.
+    /// The first epoch in which the approval is no longer valid.
     pub lapses: Epoch,
 }
 
@@ -31,7 +32,7 @@ pub enum Name {
     Seat(Fingerprint),
     /// New rules.
     Rules(Rules),
-    /// New budgets. Those with the same number share a file, so a new approval replaces the old
+    /// New budgets. Budgets with the same number share a file, so a new approval replaces the old
     /// one.
     Budgets(Budgets),
 }
@@ -66,7 +67,7 @@ pub struct Approvals {
 }
 
 impl Approvals {
-    /// The folder in a state directory. It need not exist.
+    /// Returns the approvals folder of a state directory. The folder need not exist.
     #[must_use]
     pub fn of(state: &Path) -> Approvals {
         Approvals { state: state.to_owned(), dir: state.join("approvals") }
@@ -90,7 +91,8 @@ impl Approvals {
         let file = self.file(Name::from(&approval.change));
         durable::make_dir(&self.dir)?;
         durable::replace(&file, &approval.to_bytes())?;
-        // Operators often work as root, and the node as a user of its own.
+        // Give the files to the owner of the state directory, because operators often work as root
+        // while the node runs as its own user.
         let owner = fs::metadata(&self.state)?.uid();
         [&file, &self.dir].into_iter().try_for_each(|path| lchown(path, Some(owner), None))
     }
@@ -106,8 +108,8 @@ impl Approvals {
         }
     }
 
-    /// All approvals, the oldest first. Files that cannot be read, or have another name than their
-    /// content, are left out.
+    /// Reads all approvals, ordered by when they lapse. Files that cannot be read, or whose name
+    /// does not match their content, are skipped.
     #[must_use]
     pub fn read(&self) -> Vec<Approval> {
         let read = |entry: fs::DirEntry| {

@@ -1,13 +1,13 @@
-//! Nodes whose keys wait for a seat. Each reports its progress to the members of its shard, signed
-//! with its new key.
+//! Tracks *candidates*, the nodes whose keys are waiting for a seat. Each candidate reports its
+//! progress to the members of its shard, signed with its new key.
 //!
 //! ```text
 //! request = 2 · seat · ed25519 key · decided epoch · signature
 //! signed  = BLAKE3 in the domain `Candidate` of (genesis hash, seat, decided epoch)
 //! ```
 //!
-//! So a shard never gives a seat to keys that nobody runs. A recorded request is useless: its epoch
-//! falls behind.
+//! The reports ensure that a shard never gives a seat to keys that no node is running. Replaying a
+//! report is useless, because its epoch soon falls behind.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_gossip::Bytes;
@@ -15,22 +15,22 @@ use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
 use smt_types::{Canonical as _, Digest, Epoch, PublicKey, Signature, Signer};
 
-/// First byte of the request. Other requests begin with marks of their own, or are JSON.
+/// The first byte of a progress report. Other requests begin with a different byte, or are JSON.
 const MARK: u8 = 2;
 
-/// Longest request, bytes.
+/// The largest progress report, in bytes.
 const BYTES_MAX: usize = 256;
 
 /// Most candidates that a member remembers.
 const CANDIDATES_MAX: usize = 16;
 
-/// A candidate counts as gone after this silence, microseconds.
+/// The time without a report after which a candidate is considered gone, in microseconds.
 const SILENCE_MAX_US: u64 = 3_000_000;
 
-/// A candidate's signed word.
+/// A candidate's signed progress report.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Progress {
-    /// The seat that it waits for.
+    /// The seat that the candidate is waiting for.
     pub node: NodeId,
     /// Its new key.
     pub key: PublicKey,
@@ -44,7 +44,7 @@ fn digest(genesis_hash: Digest, node: NodeId, decided: Epoch) -> Digest {
 }
 
 impl Progress {
-    /// Signs with the new key.
+    /// Signs a progress report with the candidate's new key.
     #[must_use]
     pub fn sign(
         genesis_hash: Digest,
@@ -80,11 +80,11 @@ impl Progress {
 /// What a member knows of a candidate.
 #[derive(Clone, Debug)]
 pub struct Candidate {
-    /// Its newest word.
+    /// The candidate's newest progress report.
     pub progress: Progress,
-    /// How many epochs it was behind this node then.
+    /// How many epochs the candidate was behind this node when the report arrived.
     pub behind: u64,
-    /// When that came, microseconds.
+    /// When the report arrived, in microseconds.
     pub seen_us: u64,
 }
 
@@ -93,14 +93,14 @@ pub struct Candidate {
 pub(super) struct Candidates(Vec<Candidate>);
 
 impl Candidates {
-    /// Anybody can make keys and fill the table. So the keys that the operator has approved are
-    /// never pushed out.
+    /// Records a candidate's report. If the table overflows, it evicts the oldest candidate whose
+    /// key the operator has not approved, because anybody can generate keys to fill the table.
     pub(super) fn note(&mut self, new: Candidate, is_approved: impl Fn(&PublicKey) -> bool) {
         let is_same = |old: &Candidate| {
             (old.progress.node, old.progress.key) == (new.progress.node, new.progress.key)
         };
         self.0.retain(|old| is_fresh(old, new.seen_us));
-        // Somebody who repeats an old word must not make the candidate look slow.
+        // Ignore an older report, so that a replay cannot make the candidate look slow.
         if self.0.iter().any(|old| is_same(old) && old.progress.decided > new.progress.decided) {
             return;
         }

@@ -13,11 +13,11 @@ use std::{fmt, io};
 /// Version of the format.
 const VERSION: u32 = 1;
 
-/// Longest file, bytes.
+/// The largest request file, in bytes.
 const BYTES_MAX: usize = 4096;
 
-/// The first 80 bits of an ed25519 key, for people to compare. That key signs the other one in the
-/// proof of possession.
+/// The first 80 bits of an ed25519 key, for people to compare. A replica's ed25519 key signs its
+/// BabyJubJub key in the proof of possession, so the fingerprint identifies both keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fingerprint([u8; 10]);
 
@@ -67,16 +67,16 @@ pub struct Request {
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum RequestError {
-    /// It has a version that this release cannot read.
+    /// The file has a format version that this release cannot read.
     #[error(transparent)]
     Version(#[from] smt_base::version::Unsupported),
     /// An error of the file system.
     #[error("{0} the request {file}", file = .1.display())]
     Io(&'static str, PathBuf, #[source] io::Error),
-    /// Its content is invalid.
+    /// The file's content is invalid.
     #[error("{file} is no request for a seat: {1}", file = .0.display())]
     Malformed(PathBuf, String),
-    /// Its author may lack the secrets.
+    /// The proof of possession is invalid, so the author may not have the secret keys.
     #[error("{} does not prove possession of its keys: it is damaged or forged", .0.display())]
     NotPossessed(PathBuf),
 }
@@ -134,8 +134,8 @@ impl Request {
 
     fn parse(bytes: &[u8]) -> Result<Request, String> {
         let text = smt_base::text::decode(bytes).map_err(|error| error.to_string())?;
-        // Only the message: the whole error quotes a line, and the file may be a key file by
-        // mistake.
+        // Report only the message. The full error quotes a line, which would leak a secret if a key
+        // file was passed by mistake.
         let fields: Fields = toml::from_str(text).map_err(|error| error.message().to_owned())?;
         let genesis_hash =
             Digest::from_hex(&fields.genesis).ok_or("genesis is not 64 hex digits")?;

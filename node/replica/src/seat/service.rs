@@ -1,8 +1,9 @@
-//! The task behind changes of seats: a member passes its operator's approvals to the core, and a
-//! candidate reports its progress.
+//! The task that drives changes of seats. On a committee member, it passes the operator's approvals
+//! to the core. On a *candidate*, a node whose keys are waiting for a seat, it reports the node's
+//! progress to the members.
 //!
-//! A member holds an approval back while the newcomer does not follow closely, because the change
-//! would hurt then.
+//! A member holds back the approval of a seat change until the candidate has caught up, because
+//! seating it earlier would weaken the committee.
 
 use super::approvals::{Approval, Approvals, Name};
 use super::candidates::{Candidate, Candidates, Progress};
@@ -18,13 +19,15 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tracing::{info, warn};
 
-/// Time between two looks at the approvals, and between two words of a candidate.
-const LOOK: Duration = Duration::from_millis(500);
+/// The interval between two reads of the approvals, and between two progress reports of a
+/// candidate.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// A candidate follows closely if it is at most this many epochs behind, and those of a second.
+/// The most epochs that a candidate may be behind and still count as caught up, in addition to one
+/// second's worth of epochs.
 const BEHIND_MAX: u64 = 2;
 
-/// An approval, with the reason if this node holds it back.
+/// An approval, with the reason why this node is holding it back, if it is.
 pub type Standing = (Approval, Option<String>);
 
 /// What a node knows of candidates and of its operator's approvals.
@@ -41,7 +44,7 @@ struct Known {
 }
 
 impl SeatService {
-    /// For this replica or follower.
+    /// Creates the service for a replica or a follower.
     #[must_use]
     pub fn new(handle: Arc<ReplicaHandle>, view: Arc<NetworkView>) -> SeatService {
         SeatService { handle, view, known: Mutex::default() }
@@ -51,7 +54,7 @@ impl SeatService {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The approvals as of the last look.
+    /// Returns the approvals as of the last time they were read.
     #[must_use]
     pub fn approvals(&self) -> Vec<Standing> {
         self.known().approvals.clone()
@@ -63,7 +66,8 @@ impl SeatService {
         self.known().candidates.fresh(self.view.clock.now())
     }
 
-    /// Takes a candidate's word. Cost: one signature check.
+    /// Records a candidate's progress report if it is for our shard and validly signed. This costs
+    /// one signature check.
     pub fn note_progress(&self, progress: Progress) {
         if progress.node.shard != self.handle.node().shard
             || !progress.is_signed(self.view.genesis_hash)
@@ -81,7 +85,8 @@ impl SeatService {
             .note(Candidate { progress, behind, seen_us: self.view.clock.now() }, is_approved);
     }
 
-    /// Runs until the task is aborted. `candidate`: keys of this node that do not have their seat.
+    /// Runs until the task is aborted. `candidate` holds this node's keys that have no seat,
+    /// together with the seat that they are meant for.
     pub async fn run(
         self: Arc<Self>,
         folder: Approvals,
@@ -97,18 +102,18 @@ impl SeatService {
             });
             if let Ok((succession, present, decided)) = asked.await {
                 if !self.handle.node().is_follower() {
-                    self.pass_on(&folder, &succession, present, decided).await;
+                    self.submit_approvals(&folder, &succession, present, decided).await;
                 }
                 if let Some((node, secrets)) = &candidate {
-                    self.apply(*node, secrets, &succession, decided).await;
+                    self.report_candidacy(*node, secrets, &succession, decided).await;
                 }
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// Deletes the approvals that are over, and gives the core those that need not wait.
-    async fn pass_on(
+    /// Deletes obsolete approvals, and passes those that need not wait to the core.
+    async fn submit_approvals(
         &self,
         folder: &Approvals,
         succession: &Succession,
@@ -118,7 +123,7 @@ impl SeatService {
         let mut standing: Vec<Standing> = Vec::new();
         for approval in folder.read() {
             let name = Name::from(&approval.change);
-            if let Some(reason) = over(&approval, succession, present, decided) {
+            if let Some(reason) = obsolete_reason(&approval, succession, present, decided) {
                 match folder.remove(name) {
                     Ok(_) => info!(%name, reason, "deleted an approval"),
                     Err(error) => warn!(%name, reason, %error, "cannot delete an approval"),
@@ -132,13 +137,15 @@ impl SeatService {
             .iter()
             .filter(|(_, waits)| waits.is_none())
             .map(|(approval, _)| approval.change.clone());
-        // At every look: a core that has paused, or has fetched a state, has forgotten them.
+        // Send the approvals every time, because the core loses them when it pauses or adopts a
+        // fetched state.
         if self.handle.push(Job::Approve(named.collect())).await.is_ok() {
             self.known().approvals = standing;
         }
     }
 
-    /// Why a change has to wait.
+    /// Returns why a change has to wait, or `None` if it may proceed. A seat change waits until its
+    /// candidate is running and has caught up.
     fn obstacle(&self, change: &Reconfiguration) -> Option<String> {
         let Reconfiguration::Seat(change) = change else { return None };
         let is_it = |found: &Candidate| {
@@ -154,9 +161,10 @@ impl SeatService {
         }
     }
 
-    /// Tells the members that these keys wait for seat `node`, unless they have had their turn.
-    /// Notes either in the node's status.
-    async fn apply(
+    /// Reports this node's progress to the committee as a candidate for the seat `node`, unless its
+    /// keys hold that seat or have held it. In every case, it describes the keys' situation in the
+    /// node's status.
+    async fn report_candidacy(
         &self,
         node: NodeId,
         secrets: &ReplicaSecrets,
@@ -173,8 +181,10 @@ impl SeatService {
                 "key {print} has lost seat {node} and never votes again; destroy it and its copies"
             )
         } else {
-            // Peers refuse a node that has a replica's identity and does not know of its seat, so
-            // it may never learn of that.
+            // The committee may already have given the seat to this key without this node knowing.
+            // The node then connects as a follower under a replica's peer id, which peers refuse,
+            // so it may never find out. That is why the text tells the operator what to do in this
+            // case.
             format!(
                 "key {print} waits for seat {node}: the other operators approve it with `smt-node \
                  seat approve`. If the key has got the seat already, start it with the state \
@@ -189,17 +199,18 @@ impl SeatService {
         let connected = self.view.peer_book.among(self.handle.swarm().connected());
         let members = connected.into_iter().filter(|(other, _)| other.shard == node.shard);
         let told: Vec<_> = members
-            .map(|(_, peer)| self.handle.swarm().request(peer, progress.encode(), LOOK))
+            .map(|(_, peer)| self.handle.swarm().request(peer, progress.encode(), POLL_INTERVAL))
             .collect();
-        // A member with next keys is its own candidate.
+        // Record the report locally too. A committee member that is replacing its own keys is also
+        // the candidate, and its approval waits for this report.
         self.note_progress(progress);
-        // A member that has missed it gets the next one.
+        // Failures are ignored, because a member that misses this report gets the next one.
         futures::future::join_all(told).await;
     }
 }
 
-/// Why an approval can never count again.
-fn over(
+/// Returns why an approval can never take effect any more, or `None` if it still can.
+fn obsolete_reason(
     approval: &Approval,
     succession: &Succession,
     (rules, budgets): (Rules, Budgets),
@@ -214,7 +225,9 @@ fn over(
             (*new <= rules).then(|| format!("the shard has rules {rules}"))
         }
         Reconfiguration::Budgets(new) => {
-            // A node that is behind after a restart must keep the approval until it has caught up.
+            // Changes of budgets are numbered. The approval is obsolete only if the shard has
+            // already reached its number. One that seems too far ahead must be kept, because this
+            // node may just be behind after a restart.
             (new.number <= budgets.number)
                 .then(|| format!("the shard has {}", Name::Budgets(budgets)))
         }
@@ -239,9 +252,11 @@ mod tests {
         let succession = Succession::new(Arc::new(example::committee()));
         let approval = Approval { change: Reconfiguration::Rules(Rules::DRILL), lapses: Epoch(10) };
         let old = smt_types::Limits::PUBLIC.budgets();
-        assert_eq!(over(&approval, &succession, (Rules::OBJECTS, old), Epoch(9)), None);
-        assert!(over(&approval, &succession, (Rules::OBJECTS, old), Epoch(10)).is_some());
-        assert!(over(&approval, &succession, (Rules::DRILL, old), Epoch(9)).is_some());
+        assert_eq!(obsolete_reason(&approval, &succession, (Rules::OBJECTS, old), Epoch(9)), None);
+        assert!(
+            obsolete_reason(&approval, &succession, (Rules::OBJECTS, old), Epoch(10)).is_some()
+        );
+        assert!(obsolete_reason(&approval, &succession, (Rules::DRILL, old), Epoch(9)).is_some());
 
         let [new, rival] = [1, 2].map(|more| Budgets {
             number: 1,
@@ -249,8 +264,9 @@ mod tests {
             ..old
         });
         let approval = Approval { change: Reconfiguration::Budgets(new), ..approval };
-        let is_over =
-            |budgets| over(&approval, &succession, (Rules::OBJECTS, budgets), Epoch(9)).is_some();
+        let is_over = |budgets| {
+            obsolete_reason(&approval, &succession, (Rules::OBJECTS, budgets), Epoch(9)).is_some()
+        };
         assert_eq!([old, new, rival].map(is_over), [false, true, true]);
     }
 }

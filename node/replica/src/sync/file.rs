@@ -1,4 +1,4 @@
-//! The file format of snapshots.
+//! The file format of snapshots, which hold a shard's state at one cut.
 //!
 //! ```text
 //! file   = "smt-snapshot 4\n\0" · record …
@@ -7,16 +7,16 @@
 //!
 //! | tag | body |
 //! | --- | --- |
-//! | 1 | canonical [`Head`]: the first record after the hand-overs, and the only one of its kind |
-//! | 2 | canonical [`StateChunk`]: accounts or rows of objects, in any order |
-//! | 3 | canonical [`Outbox`]: one for each shard that has ever been sent credits, after all chunks |
-//! | 4 | number of the records before, u32 LE: the end |
-//! | 5 | canonical [`HandOver`]: those of the shard from genesis to the head's committee stand first, oldest first |
-//! | 6 | canonical [`Stretch`]: parcels of the outbox before, each record with those that precede the last one's |
+//! | 1 | The canonical [`Head`]. There is exactly one, directly after the hand-overs. |
+//! | 2 | A canonical [`StateChunk`] with accounts or rows of objects. Chunks may come in any order. |
+//! | 3 | A canonical [`Outbox`]. There is one for each shard that has ever been sent credits, after all chunks. |
+//! | 4 | The end record, with the number of preceding records as u32 LE. |
+//! | 5 | A canonical [`HandOver`]. The shard's hand-overs from genesis to the head's committee come first, oldest first. |
+//! | 6 | A canonical [`Stretch`] with parcels of credits from the preceding outbox. Each record holds the parcels just before those of the previous record. |
 //!
-//! Records have no checksums: each is verified against the head, and the head by its committee's
-//! signatures. While a state is being fetched, the file has no end record, and a partial last
-//! record is removed after a crash.
+//! Records have no checksums, because each is verified against the head, and the head against its
+//! committee's signatures. While a state is being fetched, the file has no end record, and a
+//! partial last record is removed after a crash.
 
 use smt_ledger::snapshot::{Head, MAX_CHUNK_BYTES, MAX_HEAD_BYTES, Outbox, StateChunk};
 use smt_types::credit::Stretch;
@@ -29,7 +29,7 @@ use std::path::{Path, PathBuf};
 
 const MAGIC: &[u8; 16] = b"smt-snapshot 4\n\0";
 
-/// Longest body in bytes.
+/// The largest record body, in bytes.
 const BODY_BYTES_MAX: usize = 320 << 20;
 
 /// A record.
@@ -41,9 +41,9 @@ pub enum Part {
     Chunk(StateChunk),
     /// The outbox for another shard.
     Outbox(Box<Outbox>),
-    /// Parcels of the last outbox that are not consumed.
+    /// Parcels of unconsumed credits from the preceding outbox.
     Parcels(Stretch),
-    /// The end, with the number of records before.
+    /// The end of the file, with the number of preceding records.
     End(u32),
     /// A change of the shard's committee.
     HandOver(Box<HandOver>),
@@ -67,7 +67,7 @@ pub enum FileError {
     /// The file has another format.
     #[error("{} is no snapshot", .0.display())]
     Magic(PathBuf),
-    /// It has a version that this release cannot read.
+    /// The file has a format version that this release cannot read.
     #[error(transparent)]
     Version(#[from] smt_base::version::Unsupported),
     /// The file is incomplete.
@@ -83,7 +83,7 @@ pub enum FileError {
     Damaged {
         /// The file.
         file: PathBuf,
-        /// Its position.
+        /// The record's offset in the file.
         at: u64,
         /// The cause, if known.
         #[source]
@@ -154,7 +154,8 @@ impl Reader {
         }
     }
 
-    /// The first records: hand-overs and the head. `None` if the file begins otherwise.
+    /// Reads the hand-overs and the head with which a snapshot begins. Returns `None` if the file
+    /// begins with anything else.
     ///
     /// # Errors
     /// [`FileError`].
@@ -199,7 +200,8 @@ impl Reader {
         if usize::try_from(length).map_or(true, |length| length > BODY_BYTES_MAX) {
             return Err(damaged(None));
         }
-        // Grows with the data that exists, whatever the length says.
+        // Let the buffer grow with the data that is actually read, because the length is not
+        // trusted.
         let mut body = Vec::new();
         let read = (&mut self.input).take(u64::from(length)).read_to_end(&mut body);
         match read {
@@ -215,7 +217,7 @@ impl Reader {
         Ok(Some(part))
     }
 
-    /// Continues with the record at a position that [`Reader::at`] has named.
+    /// Moves to the record at a position that [`Reader::at`] has returned.
     ///
     /// # Errors
     /// [`FileError::Io`].
@@ -266,8 +268,8 @@ impl Writer {
         Ok(Writer { file: file.to_owned(), output, count: 0 })
     }
 
-    /// Creates a snapshot with its first records. `hand_overs`: those of the shard from genesis on;
-    /// later ones than `head` are left out.
+    /// Creates a snapshot and writes its hand-overs and `head`. `hand_overs` are the shard's
+    /// hand-overs from genesis on, and those later than `head` are left out.
     ///
     /// # Errors
     /// [`FileError::Io`].
@@ -286,7 +288,8 @@ impl Writer {
         Ok(writer)
     }
 
-    /// Continues an unfinished snapshot with `count` records in `at` bytes. Removes the rest.
+    /// Reopens an unfinished snapshot for appending. The file is truncated to its first `at` bytes,
+    /// which hold `count` records.
     ///
     /// # Errors
     /// [`FileError::Io`].

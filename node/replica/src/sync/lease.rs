@@ -1,18 +1,23 @@
-//! How long a replica serves one cut.
+//! The *lease*, which limits how long a replica keeps the state of one cut available for *readers*,
+//! the nodes that fetch it. A reader *books* a cut by asking the replica to keep it.
 //!
-//! A replica cannot tell an honest follower from a stranger, so the same two rules hold for all
-//! readers. Nobody can end a lease that is in use, and nobody can extend it beyond its term. The
-//! term suffices to fetch the whole state, so a reader who has joined late and loses the cut books
-//! the next one and has a whole term.
+//! A replica cannot tell an honest follower from an attacker, so the same two rules apply to all
+//! readers:
+//!
+//! - Nobody can end a lease that is in use.
+//! - Nobody can extend a lease beyond its *term*, its fixed maximum duration.
+//!
+//! The term is long enough to fetch the whole state. A reader that joins late may see the lease end
+//! before it has finished. It can then book the next cut and gets a whole term.
 
-/// The term of the smallest state, in microseconds.
+/// The shortest term, in microseconds.
 const TERM_US: u64 = 120_000_000;
 
-/// The term is a microsecond longer for so many bytes of the state. That is the speed of the
-/// slowest reader who gets it all: 2 MB a second.
+/// The speed of the slowest reader that can still fetch the whole state within one term, in bytes
+/// per microsecond (2 MB a second). The term grows with the state at this rate.
 const BYTES_PER_US: u64 = 2;
 
-/// The times of a held cut, in microseconds.
+/// The lease of a held cut. All times are in microseconds.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Lease {
     since: u64,
@@ -22,7 +27,7 @@ pub(crate) struct Lease {
 }
 
 impl Lease {
-    /// For a state of so many `bytes` that is offered from `now` on.
+    /// Starts a lease at `now` for a state of `bytes` bytes.
     pub(crate) fn new(now: u64, bytes: usize) -> Lease {
         let fetch_us = u64::try_from(bytes).unwrap_or(u64::MAX) / BYTES_PER_US;
         Lease { since: now, term_us: TERM_US.saturating_add(fetch_us), asked_at: now }
@@ -32,13 +37,14 @@ impl Lease {
         self.asked_at = now;
     }
 
-    /// Whether a booking must leave the cut alone. A reader may be restarting, and then verifies
-    /// what it has fetched.
+    /// Returns whether the cut was requested recently, in which case a new booking must not replace
+    /// it. The grace period of an eighth of the term lets a reader restart and verify what it has
+    /// fetched.
     pub(crate) fn is_used(&self, now: u64) -> bool {
         now < self.asked_at.saturating_add(self.term_us / 8)
     }
 
-    /// Whether the term is over, or half of one has passed without a request.
+    /// Returns whether the term is over, or half a term has passed without a request.
     pub(crate) fn has_ended(&self, now: u64) -> bool {
         now >= self
             .since
@@ -46,8 +52,11 @@ impl Lease {
             .min(self.asked_at.saturating_add(self.term_us / 2))
     }
 
-    /// When the last reader has stored the state and caught up, if it executes cuts one and a half
-    /// times as fast as the shard decides them.
+    /// Estimates when the last reader will have stored the state and caught up with the shard.
+    ///
+    /// The reader starts as far behind as fetching and storing took. Assuming that it executes cuts
+    /// one and a half times as fast as the shard decides them, it needs twice that lag to catch up.
+    /// That makes three times the lag since the lease began.
     pub(crate) fn caught_up_by(&self) -> u64 {
         let lag_us = self.asked_at.saturating_sub(self.since).saturating_add(self.term_us / 8);
         self.since.saturating_add(lag_us.saturating_mul(3))

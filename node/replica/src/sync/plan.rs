@@ -1,27 +1,32 @@
-//! Plans which requests a replica sends to which peers to fetch its shard's state. It uses no
+//! Plans the requests with which a replica fetches its shard's state from its peers. It uses no
 //! clock, network or disk.
 //!
-//! 1. *Look*: ask all replicas of the shard how far they are. If the shard is near, catch up with
-//!    decided cuts instead.
-//! 2. *Book*: ask all to hold a certain coming cut, so that several offer the same state. If it
-//!    does not come, they hold their newest. If several already hold the same cut, take that one.
-//! 3. *Fetch*: get the cut's head, then its chunks from all replicas that hold it, each a different
-//!    part. A replica that sends invalid data is never asked again. When nobody holds the cut any
-//!    more, start again with another.
+//! A peer serves the state of only one cut at a time, which it is said to *hold*. The plan has
+//! three stages:
 //!
-//! Replicas may lie about their progress. A claim counts only if more replicas support it than may
-//! be faulty. A replica stops voting only when a certified header proves that there is a later
-//! state.
+//! 1. *Look*: ask all replicas of the shard for their progress. If the shard is only slightly
+//!    ahead, catch up cut by cut instead.
+//! 2. *Book*: ask all replicas to hold the same future cut, so that several offer the same state.
+//!    If that cut never comes, they hold their newest. If several already hold the same cut, use
+//!    that one.
+//! 3. *Fetch*: get the cut's *head*, which has the certified header, and then its chunks from all
+//!    replicas that hold it, a different part from each. A replica that sends invalid data is never
+//!    asked again. When no replica holds the cut any more, start again with another.
 //!
-//! A head that names an unknown committee may be honest, so its sender is asked for hand-overs. A
-//! state whose committee is known to have closed since is given up.
+//! Byzantine replicas may lie about their progress, so a claim counts only if more replicas support
+//! it than may be faulty (`liars()`). This replica stops voting only when a certified header proves
+//! that there is a later state.
 //!
-//! Both tries are fetched in parallel *ranges* of their key space. Each range is read from left to
-//! right with one request at a time, and each answer tells where the next one starts.
+//! A head that refers to an unknown committee may be honest, so its sender is asked for hand-overs.
+//! A state is abandoned if its committee turns out to have been replaced since.
 //!
-//! A liar can also send valid chunks slowly. So the fastest replica gets the next request, and a
-//! cut that only liars may hold is given up if it comes too slowly while other replicas could serve
-//! another.
+//! The tries of accounts and of objects are both fetched in parallel *ranges* of their key space.
+//! Each range is read from left to right with one request at a time, and each answer tells where
+//! the next one starts. The *coverage* records which parts have arrived.
+//!
+//! A Byzantine replica can also send valid chunks slowly. So the fastest replica gets the next
+//! request. A cut is abandoned if it arrives too slowly, all of its holders could be Byzantine, and
+//! other replicas could serve another cut.
 
 use super::wire::{Answer, Ask, Standing};
 use smt_ledger::snapshot::{Coverage, SnapshotError, StateChunk, Tree};
@@ -31,17 +36,20 @@ use smt_types::{Bounded, Checker, Epoch, Succession};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-/// Up to this distance, the replica catches up cut by cut.
+/// The most epochs that a replica may be behind and still catch up cut by cut.
 const NEAR_EPOCHS: u64 = 64;
-/// The same for a replica with only the genesis state, which lacks all batches of those cuts.
+/// The most epochs that a replica with only the genesis state catches up cut by cut. The limit is
+/// lower because such a replica has none of those cuts' batches.
 const NEAR_GENESIS: u64 = 8;
-/// Maximum age of a held cut to fetch without trying to book a newer one. Each epoch of age is one
-/// more to catch up with.
+/// The greatest age, in epochs, at which a cut that peers already hold is fetched instead of
+/// booking a newer one. The older the cut, the more epochs the replica has to catch up with
+/// afterwards.
 const FRESH_EPOCHS: u64 = 48;
-/// How far ahead to book a cut: the request must reach all replicas before.
+/// How many epochs ahead a cut is booked, so that the request reaches all replicas before they
+/// decide it.
 const BOOKED_AHEAD: u64 = 2;
 
-/// Milliseconds.
+/// A time or duration in milliseconds.
 pub type Time = u64;
 /// Wait between two status requests to one replica.
 const LOOK_AGAIN: Time = 100;
@@ -49,17 +57,18 @@ const LOOK_AGAIN: Time = 100;
 const GRACE: Time = 700;
 /// Time limit for a booking.
 const BOOKED_MAX: Time = 20_000;
-/// How long a replica that did not answer is left alone. It doubles up to sixteen times this.
+/// The initial backoff for a replica that did not answer. It doubles with each failure, up to
+/// sixteen times this.
 const PAUSE: Time = 500;
 
 /// Maximum number of concurrent requests for chunks to one replica.
 const ASKS_PER_PEER: usize = 2;
-/// Number of trits that number the ranges.
+/// The number of key trits that select a range. Three trits split each trie into 27 ranges.
 const RANGE_TRITS: u8 = 3;
 
-/// How often the speed of the fetch is judged.
+/// The length of the window over which the fetch's speed is measured.
 const WINDOW: Time = 20_000;
-/// Fewest new bytes in that time.
+/// The fewest new bytes that must arrive in one window for the fetch not to count as too slow.
 const WINDOW_BYTES_MIN: usize = 4 << 20;
 
 /// Why a request has no answer.
@@ -89,36 +98,38 @@ pub enum News {
 struct Peer {
     is_connected: bool,
     standing: Option<Standing>,
-    /// When its status was last requested.
+    /// When the peer's status was last requested.
     looked: Option<Time>,
     requests: usize,
     failures: u32,
     paused_until: Time,
-    /// Bytes per second of its last chunk, if it has sent one in this window.
+    /// The speed of the peer's last chunk in bytes per second, if it has sent one in this window.
     speed: Option<u64>,
-    is_false: bool,
-    /// It has named an unknown committee, and is to be asked for hand-overs.
+    is_excluded: bool,
+    /// Whether the peer has referred to an unknown committee, and so should be asked for
+    /// hand-overs.
     knows_more: bool,
 }
 
 impl Peer {
-    /// It did not answer, or not as announced: leave it alone for a while.
+    /// Backs off from a peer that did not answer, or did not deliver what it had announced.
     fn fail(&mut self, now: Time) {
         self.paused_until = now.saturating_add(PAUSE.saturating_mul(1 << self.failures.min(4)));
         self.failures = self.failures.saturating_add(1);
         self.speed = Some(self.speed.unwrap_or(0) / 8);
     }
 
-    fn may(&self, now: Time) -> bool {
-        self.is_connected && !self.is_false && self.paused_until <= now
+    fn is_available(&self, now: Time) -> bool {
+        self.is_connected && !self.is_excluded && self.paused_until <= now
     }
 
     fn holds(&self, epoch: Epoch) -> bool {
         self.standing.is_some_and(|standing| standing.held == Some(epoch))
     }
 
-    /// Its status. A held cut does not count while the replica is left alone for not providing it.
-    fn stands(&self, now: Time) -> Option<Standing> {
+    /// Returns the peer's last reported status. Its held cut is hidden while we back off from the
+    /// peer for failing to deliver.
+    fn effective_standing(&self, now: Time) -> Option<Standing> {
         let held = |standing: Standing| standing.held.filter(|_| self.paused_until <= now);
         self.standing.map(|standing| Standing { held: held(standing), ..standing })
     }
@@ -126,9 +137,10 @@ impl Peer {
 
 #[derive(Debug)]
 enum Stage {
-    /// Since when there is an answer.
+    /// Asking all replicas for their progress. The value is the time of the first answer.
     Look(Option<Time>),
-    /// The booked epoch, since when, and since when a replica holds it.
+    /// Waiting for replicas to hold a cut. The values are the booked epoch, the time of the
+    /// booking, and the time at which a replica first held the cut.
     Book(Epoch, Time, Option<Time>),
     /// Requesting the head of this cut.
     Head(Epoch),
@@ -136,26 +148,28 @@ enum Stage {
     Done,
 }
 
-/// The state of the search; see the module.
+/// The state machine that fetches one state. The module documentation describes its stages.
 pub struct Plan<'a> {
     /// This replica's newest cut.
     own: Epoch,
-    /// Whether to fetch any later state, however near.
+    /// Whether to fetch a later state even if the shard is only slightly ahead.
     is_wanted: bool,
     succession: Succession,
     checker: &'a dyn Checker,
     peers: BTreeMap<NodeId, Peer>,
     stage: Stage,
     coverage: Option<Coverage>,
-    /// Ranges being requested, each with its path and since when.
+    /// The ranges with a request in flight, each with the requested path and the time of the
+    /// request.
     ranges: BTreeMap<(Tree, u8), (KeyPath, Time)>,
-    /// Since when new bytes are counted, and their number.
+    /// The start of the current speed window, and the new bytes received since then.
     window: (Time, usize),
 }
 
 impl<'a> Plan<'a> {
-    /// For a replica whose newest cut is `own`. `is_wanted`: fetch a later state even if it is
-    /// near. `coverage`: a partly fetched state of an earlier run.
+    /// Creates the plan for a replica whose newest cut is `own`. If `is_wanted` is set, a later
+    /// state is fetched even if the shard is only slightly ahead. `coverage` resumes a partly
+    /// fetched state from an earlier run.
     #[must_use]
     pub fn new(
         own: Epoch,
@@ -194,7 +208,7 @@ impl<'a> Plan<'a> {
         &self.succession
     }
 
-    /// Takes what the node has learned of the shard's committees meanwhile.
+    /// Adopts the node's record of the shard's committees if it is newer than the plan's.
     pub fn learn(&mut self, succession: &Succession) {
         if succession.newest().since() > self.succession.newest().since() {
             self.succession = succession.clone();
@@ -202,21 +216,24 @@ impl<'a> Plan<'a> {
         }
     }
 
-    /// Whether the state of `epoch` is by a committee that has closed later.
+    /// Returns whether the committee of `epoch` was replaced at a later epoch, which makes the
+    /// state of `epoch` unusable.
     fn is_closed(&self, epoch: Epoch) -> bool {
         self.succession
             .hand_over_after(epoch)
             .is_some_and(|hand_over| hand_over.header.epoch > epoch)
     }
 
+    /// Discards the partly fetched state and starts over if its committee has since been replaced,
+    /// unless it is the state of that committee's closing header.
     fn drop_closed(&mut self) {
-        let is_void = |coverage: &Coverage| {
+        let is_superseded = |coverage: &Coverage| {
             let header = &coverage.head().opening.certified.header;
             self.succession
                 .hand_over_after(header.epoch)
                 .is_some_and(|hand_over| hand_over.header != *header)
         };
-        if self.coverage.as_ref().is_some_and(is_void) {
+        if self.coverage.as_ref().is_some_and(is_superseded) {
             (self.coverage, self.stage) = (None, Stage::Look(None));
         }
     }
@@ -240,8 +257,8 @@ impl<'a> Plan<'a> {
         self.usable().filter(|(_, peer)| peer.holds(epoch)).map(|(node, _)| *node).collect()
     }
 
-    /// Replicas that are connected and have sent nothing invalid, the fastest first. Those that
-    /// have not been tried count as fast.
+    /// Returns the connected replicas that have sent nothing invalid, fastest first. Untried
+    /// replicas count as the fastest.
     fn ranked(&self) -> Vec<NodeId> {
         let mut peers: Vec<_> = self.usable().collect();
         peers.sort_by_key(|(_, peer)| Reverse(peer.speed.unwrap_or(u64::MAX)));
@@ -249,7 +266,7 @@ impl<'a> Plan<'a> {
     }
 
     fn usable(&self) -> impl Iterator<Item = (&NodeId, &Peer)> {
-        self.peers.iter().filter(|(_, peer)| peer.is_connected && !peer.is_false)
+        self.peers.iter().filter(|(_, peer)| peer.is_connected && !peer.is_excluded)
     }
 
     /// The requests to send now. Report the outcome of each with [`Plan::answered`].
@@ -270,27 +287,26 @@ impl<'a> Plan<'a> {
                 self.ask_all(now, &Ask::Hold(epoch))
             }
             Stage::Head(epoch) => {
-                let free = self
-                    .peers
-                    .iter_mut()
-                    .find(|(_, peer)| peer.may(now) && peer.holds(epoch) && peer.requests == 0);
+                let free = self.peers.iter_mut().find(|(_, peer)| {
+                    peer.is_available(now) && peer.holds(epoch) && peer.requests == 0
+                });
                 if let Some((node, peer)) = free {
                     peer.requests = 1;
                     return vec![(*node, Ask::Head(epoch))];
                 }
-                // Replicas that did not provide what they announced are left alone; look for
-                // others.
+                // Go back to the first stage if no request is pending and we are backing off from
+                // every holder of the cut.
                 if !self
                     .peers
                     .values()
-                    .any(|peer| peer.requests > 0 || (peer.may(now) && peer.holds(epoch)))
+                    .any(|peer| peer.requests > 0 || (peer.is_available(now) && peer.holds(epoch)))
                 {
                     self.stage = Stage::Look(None);
                 }
                 Vec::new()
             }
             Stage::Fetch => {
-                if self.gives_up(now) {
+                if self.abandon_if_slow(now) {
                     Vec::new()
                 } else {
                     self.ask_chunks(now)
@@ -302,7 +318,7 @@ impl<'a> Plan<'a> {
     fn ask_all(&mut self, now: Time, ask: &Ask) -> Vec<(NodeId, Ask)> {
         let mut requests = Vec::new();
         for (node, peer) in
-            self.peers.iter_mut().filter(|(_, peer)| peer.may(now) && peer.requests == 0)
+            self.peers.iter_mut().filter(|(_, peer)| peer.is_available(now) && peer.requests == 0)
         {
             if peer.looked.is_none_or(|at| now >= at.saturating_add(LOOK_AGAIN)) {
                 (peer.requests, peer.looked) = (1, Some(now));
@@ -316,9 +332,10 @@ impl<'a> Plan<'a> {
         (self.stage, self.window) = (Stage::Fetch, (now, 0));
     }
 
-    /// Judges a window that has ended. Leaves the sources alone for a while if they are too slow,
-    /// and few enough to be liars.
-    fn gives_up(&mut self, now: Time) -> bool {
+    /// Checks the fetch's speed at the end of each measuring window, and returns whether to abandon
+    /// the cut. It is abandoned if it arrives too slowly, all replicas that hold it could be
+    /// Byzantine, and other replicas are available. We then also back off from those holders.
+    fn abandon_if_slow(&mut self, now: Time) -> bool {
         let (since, bytes) = self.window;
         if now < since.saturating_add(WINDOW) {
             return false;
@@ -340,6 +357,8 @@ impl<'a> Plan<'a> {
         gives_up
     }
 
+    /// Returns the next requests for chunks, spread over the replicas that hold the cut, and status
+    /// requests for the other replicas.
     fn ask_chunks(&mut self, now: Time) -> Vec<(NodeId, Ask)> {
         let Some(coverage) = &self.coverage else { return Vec::new() };
         let (epoch, ranked) = (epoch_of(coverage), self.ranked());
@@ -350,10 +369,10 @@ impl<'a> Plan<'a> {
             .filter(|range| !self.ranges.contains_key(range))
             .filter_map(|(tree, range)| Some((tree, range, missing_in(coverage, tree, range)?)));
         let mut given = Vec::new();
-        // One for each replica in turn, to spread the load.
+        // Assign ranges round-robin, to spread the load.
         for node in (0..ASKS_PER_PEER).flat_map(|_| &ranked) {
             if let Some(peer) = self.peers.get_mut(node)
-                && peer.may(now)
+                && peer.is_available(now)
                 && peer.holds(epoch)
                 && peer.requests < ASKS_PER_PEER
                 && let Some((tree, range, path)) = ranges.next()
@@ -364,10 +383,10 @@ impl<'a> Plan<'a> {
             }
         }
         self.ranges.extend(given);
-        // Other replicas may hold it by now.
+        // Poll the other replicas, because they may hold the cut by now.
         let mut others = Vec::new();
         for (node, peer) in
-            self.peers.iter_mut().filter(|(_, peer)| peer.may(now) && !peer.holds(epoch))
+            self.peers.iter_mut().filter(|(_, peer)| peer.is_available(now) && !peer.holds(epoch))
         {
             if peer.requests == 0 && peer.looked.is_none_or(|at| now >= at.saturating_add(GRACE)) {
                 (peer.requests, peer.looked) = (1, Some(now));
@@ -375,7 +394,8 @@ impl<'a> Plan<'a> {
             }
         }
         if self.ranges.is_empty() && self.sources().is_empty() {
-            // Keep what has arrived: a replica that is left alone may still hold the cut.
+            // No source is left, so look again. Keep the chunks so far, because a replica that we
+            // are backing off from may still hold the cut.
             self.stage = Stage::Look(None);
         }
         requests.append(&mut others);
@@ -395,8 +415,8 @@ impl<'a> Plan<'a> {
         let is_answered = |(of, _): &(Tree, u8), (asked, _): &mut (KeyPath, Time)| matches!(ask, Ask::Chunk(_, tree, path) if of == tree && asked.to_bytes() == *path);
         let asked_at =
             self.ranges.extract_if(.., is_answered).last().map_or(now, |(_, (_, since))| since);
-        if peer.is_false {
-            // The replica was excluded after this request.
+        if peer.is_excluded {
+            // The replica was excluded for invalid data while this request was in flight.
             return Vec::new();
         }
         let answer = match outcome {
@@ -435,7 +455,7 @@ impl<'a> Plan<'a> {
             }
             (Ask::Chunk(epoch, tree, path), Answer::Chunk(chunk)) => {
                 let asked = KeyPath::from_bytes(path).map(|path| (*tree, path));
-                // For a cut that is no longer fetched.
+                // Ignore a chunk of a cut that is no longer being fetched.
                 let Some(coverage) =
                     self.coverage.as_mut().filter(|coverage| epoch_of(coverage) == *epoch)
                 else {
@@ -470,8 +490,8 @@ impl<'a> Plan<'a> {
                 Vec::new()
             }
             (Ask::Head(_), Answer::Gone) => {
-                // The header may still lack its quorum, or the replica has released the cut or
-                // never had it. Ask others meanwhile.
+                // The header may still lack its quorum, or the replica may have released the cut or
+                // never held it. Back off, and ask others in the meantime.
                 peer.fail(now);
                 Vec::new()
             }
@@ -486,7 +506,7 @@ impl<'a> Plan<'a> {
 
     fn drop_peer(&mut self, node: NodeId, why: String) -> Vec<News> {
         if let Some(peer) = self.peers.get_mut(&node) {
-            peer.is_false = true;
+            peer.is_excluded = true;
         }
         vec![News::Dropped(node, why)]
     }
@@ -498,11 +518,15 @@ impl<'a> Plan<'a> {
         })
     }
 
-    /// Decides the next stage from the known answers.
+    /// Advances the stage based on the statuses that the replicas have reported so far.
     fn choose(&mut self, now: Time) -> Vec<News> {
-        let known: Vec<Standing> = self.usable().filter_map(|(_, peer)| peer.stands(now)).collect();
+        let known: Vec<Standing> =
+            self.usable().filter_map(|(_, peer)| peer.effective_standing(now)).collect();
         let (count, all) = (known.len(), self.usable().count());
-        // Supported by more replicas than may be faulty.
+        // Byzantine replicas may exaggerate what they have. So each list below is sorted with the
+        // boldest claim first: the highest `decided` epoch, and the lowest `oldest` one. Skip as
+        // many claims as there may be Byzantine replicas, and believe the next. If there are too
+        // few answers for that, believe the last.
         let believed = |epochs: &[Epoch]| {
             epochs.get(self.succession.newest().liars()).or(epochs.last()).copied()
         };
@@ -522,14 +546,15 @@ impl<'a> Plan<'a> {
                 }
                 let near = if self.own == Epoch(0) { NEAR_GENESIS } else { NEAR_EPOCHS };
                 let ahead = newest.0.saturating_sub(self.own.0);
-                let is_near =
-                    ahead == 0 || (ahead <= near && oldest.0 <= self.own.0.saturating_add(1));
+                let peers_have_next_cut = oldest.0 <= self.own.0.saturating_add(1);
+                let is_near = ahead == 0 || (ahead <= near && peers_have_next_cut);
                 if is_near && !self.is_wanted {
                     self.stage = Stage::Done;
                     return vec![News::Near];
                 }
-                // An earlier run has fetched all of a state. It needs no holder, only the cuts
-                // after it.
+                // If an earlier run has already fetched a complete state, use it. It does not
+                // matter whether any replica still holds that cut, as long as the peers still have
+                // the cuts after it.
                 if let Some(whole) =
                     self.coverage.take_if(|coverage| coverage.first_missing().is_none())
                     && oldest.0 <= epoch_of(&whole).0.saturating_add(1)
@@ -537,13 +562,14 @@ impl<'a> Plan<'a> {
                     (self.coverage, self.stage) = (Some(whole), Stage::Done);
                     return vec![News::Far, News::Complete];
                 }
-                if !self.take_held(now, &known, newest, false) {
+                if !self.select_held_cut(now, &known, newest, false) {
                     self.stage =
                         Stage::Book(Epoch(newest.0.saturating_add(BOOKED_AHEAD)), now, None);
                 }
             }
             Stage::Book(epoch, since, offered) => {
-                // If no cuts come any more, replicas hold their newest one.
+                // If the shard has stopped deciding cuts, replicas hold their newest cut instead of
+                // the booked one.
                 let is_held = |standing: &&Standing| {
                     standing.held.is_some_and(|held| held >= epoch.min(standing.decided))
                 };
@@ -551,22 +577,36 @@ impl<'a> Plan<'a> {
                 let offered = offered.or_else(|| (holding > 0).then_some(now));
                 self.stage = Stage::Book(epoch, since, offered);
                 let has_waited = offered.is_some_and(|at| now >= at.saturating_add(GRACE));
-                // A cut that another reader has booked may be held instead.
+                // After half the time limit, settle for any held cut, such as one that another
+                // syncing node has booked.
                 let is_late = now >= since.saturating_add(BOOKED_MAX / 2);
                 if holding >= all || has_waited || is_late {
-                    self.take_held(now, &known, newest, is_late);
+                    self.select_held_cut(now, &known, newest, is_late);
                 }
             }
             _ => return Vec::new(),
         }
-        // An earlier run has verified its head.
+        // Reaching `Fetch` directly means that we resume a cut whose head an earlier run has
+        // verified.
         if matches!(self.stage, Stage::Fetch) { vec![News::Far] } else { Vec::new() }
     }
 
-    /// Selects the cut that most replicas hold, if it is recent enough. A partly fetched one comes
-    /// first. A cut that only liars may hold is the last resort, when it `is_late`: they could
-    /// withhold the rest of it. So is an old one that other readers keep in use.
-    fn take_held(&mut self, now: Time, known: &[Standing], newest: Epoch, is_late: bool) -> bool {
+    /// Selects a held cut to fetch and returns whether there was one. A partly fetched cut is
+    /// preferred. Otherwise it picks the recent cut that the most replicas hold.
+    ///
+    /// Two kinds of cut are accepted only as a last resort, when `is_late` is set:
+    ///
+    /// - A cut with so few holders that all of them could be Byzantine. They could stop serving it
+    ///   halfway.
+    /// - An old cut, which replicas still hold because other nodes keep fetching it. It leaves many
+    ///   epochs to catch up with.
+    fn select_held_cut(
+        &mut self,
+        now: Time,
+        known: &[Standing],
+        newest: Epoch,
+        is_late: bool,
+    ) -> bool {
         let mut offered: BTreeMap<Epoch, usize> = BTreeMap::new();
         for epoch in known
             .iter()
@@ -603,7 +643,8 @@ fn epoch_of(coverage: &Coverage) -> Epoch {
     coverage.head().opening.certified.header.epoch
 }
 
-/// The first missing path of a range.
+/// Returns the first key path in `range` of `tree` that has not been fetched yet, or `None` if the
+/// range is complete.
 fn missing_in(coverage: &Coverage, tree: Tree, range: u8) -> Option<KeyPath> {
     let (start, depth) = coverage.start(tree);
     let start_of = |number: u8| {

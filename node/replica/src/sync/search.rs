@@ -1,8 +1,12 @@
-//! Fetches a state into a snapshot file, as [`super::plan`] decides. Each chunk is verified and
-//! written at once, so this takes a few megabytes of memory for a state of any size.
+//! Fetches a shard's state into a snapshot file, sending the requests that [`super::plan`] chooses.
+//! Each chunk is verified and written at once, so a state of any size takes only a few megabytes of
+//! memory.
 //!
-//! After a crash, the next search continues from the file if it is complete or a replica still
-//! holds that cut. The file is verified like data from peers.
+//! After the accounts and objects, the search fetches each outbox's *backlog*, the credits that the
+//! destination shard has not consumed yet. They arrive in *stretches* of consecutive parcels.
+//!
+//! After a crash, the next search continues from the file if the file is complete or a replica
+//! still holds that cut. The file is verified like data from peers.
 
 use super::file::{FileError, Part, Reader, Writer};
 use super::plan::{News, Plan};
@@ -23,18 +27,19 @@ use tokio::task::{JoinSet, block_in_place};
 use tracing::{info, warn};
 
 /// Time limit for an answer.
-const PATIENCE: Duration = Duration::from_secs(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How often all replicas are asked for credits, a second apart, if one of them has not answered.
+/// How often all replicas are asked for a stretch of credits when none delivers it and some do not
+/// answer at all. The rounds are a second apart.
 const CREDITS_ROUNDS: usize = 10;
 
-/// How often to decide what to do next if nothing happens.
+/// The interval at which the plan is polled while no answer arrives.
 const TICK: Duration = Duration::from_millis(25);
 
 /// Interval between progress reports.
-const TELL: Duration = Duration::from_secs(1);
+const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Why there is no state.
+/// Why a search failed.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum SearchError {
@@ -44,8 +49,8 @@ pub enum SearchError {
     /// The state needs a newer program. No peer is at fault.
     #[error(transparent)]
     Snapshot(#[from] SnapshotError),
-    /// The state is incomplete without the credits that are on their way, and a later search may
-    /// get them.
+    /// No replica answered for the credits in flight to this shard. The state is incomplete without
+    /// them, but a later search may get them.
     #[error("no replica has answered when asked for the credits to shard {0}")]
     Credits(ShardAddress),
 }
@@ -55,9 +60,10 @@ pub enum SearchError {
 pub enum Step {
     /// The state must be fetched.
     Needed,
-    /// Parts of it have arrived.
+    /// Parts of the state have arrived.
     Progress(Progress),
-    /// All accounts and objects have arrived. So many credits to this shard are still missing.
+    /// All accounts and objects have arrived, and the given number of credits to the given shard is
+    /// still missing.
     Credits(ShardAddress, u64),
 }
 
@@ -66,9 +72,9 @@ pub enum Step {
 pub struct Progress {
     /// The epoch of its cut.
     pub epoch: Epoch,
-    /// Accounts.
+    /// The number of accounts received.
     pub accounts: usize,
-    /// Rows of objects.
+    /// The number of object rows received.
     pub rows: usize,
     /// The percentage of the state.
     pub percent: u8,
@@ -100,8 +106,8 @@ pub struct Search {
     pub swarm: SwarmHandle,
     /// The known replicas.
     pub peer_book: Arc<PeerBook>,
-    /// The committees that the node knows. The search adds nothing: what it learns goes into the
-    /// file.
+    /// The committees that the node knows. The search does not add to them, and writes the
+    /// hand-overs that it learns to the file instead.
     pub roster: Roster,
 }
 
@@ -109,8 +115,8 @@ pub struct Search {
 type Asked = (NodeId, Ask, Result<Answer, String>);
 
 impl Search {
-    /// Fetches the state of a cut later than `own` into `file`, which is a complete snapshot then.
-    /// Returns `None` if the replica can catch up by itself, unless `is_wanted`.
+    /// Fetches the state of a cut later than `own` into `file` as a complete snapshot. Returns
+    /// `None` without fetching if the replica can catch up cut by cut, unless `is_wanted` is set.
     ///
     /// # Errors
     /// [`SearchError`].
@@ -121,7 +127,8 @@ impl Search {
         file: &'a Path,
         report: &'a (dyn Fn(Step) + Sync),
     ) -> BoxFuture<'a, Result<Option<Progress>, SearchError>> {
-        // Boxed, so that it is not compiled in the crate of the commands, which is not optimised.
+        // Box the future, so that it is compiled here and not in the crate of the commands, which
+        // is not optimised.
         Box::pin(self.fetch(own, is_wanted, file, report))
     }
 
@@ -135,7 +142,7 @@ impl Search {
         let (node, checker) = (self.node, CachedChecker::default());
         let Some(known) = self.roster.of(node.shard) else { return Ok(None) };
         let mut succession = Succession::clone(&known);
-        let kept = block_in_place(|| kept(file, own, &mut succession, &checker));
+        let kept = block_in_place(|| resume_from_file(file, own, &mut succession, &checker));
         let (coverage, mut output) = kept.unzip();
         if let Some(coverage) = &coverage {
             info!(%node, has = %Progress::of(coverage), "continuing with the state that an earlier run has fetched in part");
@@ -184,7 +191,7 @@ impl Search {
                     }
                 }
             }
-            if reported.elapsed() >= TELL
+            if reported.elapsed() >= REPORT_INTERVAL
                 && let Some(coverage) = plan.coverage()
             {
                 reported = Instant::now();
@@ -219,12 +226,12 @@ impl Search {
             {
                 let (shard, credits) =
                     (backlog.destination(), missing.end.saturating_sub(missing.start));
-                if reported.elapsed() >= TELL {
+                if reported.elapsed() >= REPORT_INTERVAL {
                     reported = Instant::now();
                     report(Step::Credits(shard, credits));
                 }
                 let Some(stretch) = self.next_stretch(&mut backlog, &mut spent).await? else {
-                    // Usually that shard has consumed them meanwhile.
+                    // Usually the destination shard has consumed these credits in the meantime.
                     warn!(node = %self.node, %shard, credits, "no replica has the oldest credits to a shard any more");
                     break;
                 };
@@ -234,9 +241,12 @@ impl Search {
         Ok(block_in_place(|| writer.finish())?)
     }
 
-    /// Asks all replicas about the outboxes that a state has. Nothing proves how much of one is
-    /// consumed, so this takes the lower median of their answers. A liar can then neither hide
-    /// credits nor make this node fetch the whole past.
+    /// Asks all replicas how many credits of each outbox the destination shard has consumed. Only
+    /// the credits after that point have to be fetched.
+    ///
+    /// The number cannot be proven. A Byzantine replica could overstate it to hide credits, or
+    /// understate it to make this node fetch the whole history. So this takes the lower median of
+    /// the answers.
     async fn outboxes(
         &self,
         head: &Head,
@@ -272,9 +282,11 @@ impl Search {
         block_in_place(|| used.iter().map(|link| agreed(link.peer)).collect())
     }
 
-    /// The next verified stretch of a backlog. `None` if all replicas answer, and none has it.
-    /// `spent` is how long each replica has taken so far: the one with the least is asked first, so
-    /// that a slow one gets few requests.
+    /// Fetches and verifies the next stretch of a backlog. Returns `None` if the replicas answer
+    /// that they do not have it.
+    ///
+    /// `spent` tracks the time that each replica has taken so far. The replica with the least is
+    /// asked first, so that a slow one gets few requests.
     async fn next_stretch(
         &self,
         backlog: &mut Backlog,
@@ -305,7 +317,9 @@ impl Search {
             }
             tokio::time::sleep(Duration::from_secs(1)).await;
         }
-        // One replica that never answers must not keep this node out for good.
+        // Some replicas never answered. If more replicas have denied having the credits than may be
+        // Byzantine, one of them is honest, so believe them. Otherwise a silent replica could block
+        // this node for ever.
         let liars = self.roster.of(self.node.shard).map_or(0, |known| known.newest().liars());
         if denials > liars { Ok(None) } else { Err(SearchError::Credits(backlog.destination())) }
     }
@@ -317,7 +331,7 @@ impl Search {
             let answer = async {
                 let peer = peer_book.peer(to).ok_or_else(|| "not known".to_owned())?;
                 let answer = swarm
-                    .request(peer, ask.encode(), PATIENCE)
+                    .request(peer, ask.encode(), REQUEST_TIMEOUT)
                     .await
                     .map_err(|error| error.to_string())?;
                 Answer::decode(&answer).map_err(|error| error.to_string())
@@ -335,9 +349,10 @@ impl Search {
     }
 }
 
-/// The state that an earlier run has fetched, as far as it has, if it is ahead of ours; and the
-/// file, positioned after its last valid chunk. The file's hand-overs are added to `succession`.
-fn kept(
+/// Resumes the fetch of an earlier run if its state is later than `own`. Returns what has been
+/// fetched, and a writer positioned after the last valid chunk. The file's hand-overs are added to
+/// `succession`.
+fn resume_from_file(
     file: &Path,
     own: Epoch,
     succession: &mut Succession,

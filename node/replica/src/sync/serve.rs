@@ -1,10 +1,14 @@
-//! Serves the state of one cut to other nodes while this replica executes later cuts.
+//! Serves the state of one cut to other nodes (*readers*) while this replica executes later cuts.
 //!
-//! The running ledger keeps accounts and objects as they were at the held cut. A reader books a
-//! future epoch, so that several replicas hold the same cut. If that epoch does not come, because
-//! the next cut needs the reader's own vote, they hold their newest cut. Later readers use the held
-//! cut. It is released when its [`Lease`] ends, when it takes too much memory, or when its
-//! committee has closed.
+//! To *hold* a cut, the running ledger keeps its accounts and objects as they were at that cut.
+//! Only one cut is held at a time, and later readers use the one that is already held.
+//!
+//! A reader *books* a future epoch at several replicas, so that they all hold the same cut. That
+//! epoch may never come, because the shard may need the reader's own vote for its next cut. In that
+//! case the replicas hold their newest cut instead.
+//!
+//! The cut is released when its [`Lease`] ends, when it takes too much memory, or when its
+//! committee has been replaced.
 
 use super::lease::Lease;
 use super::wire::{Answer, Ask, Standing};
@@ -16,16 +20,16 @@ use smt_trie::KeyPath;
 use smt_types::{Bounded, Epoch};
 use std::thread::{Builder, JoinHandle};
 
-/// How long to wait for a booked cut if no cut comes at all.
+/// How long to wait for a booked cut while no cuts are decided at all, in microseconds.
 const PATIENCE_US: u64 = 2_000_000;
 
-/// How far ahead a cut may be booked.
+/// How many epochs ahead a cut may be booked.
 const AHEAD_MAX: u64 = 16;
 
-/// The bytes of a credit without a memo.
+/// The size of a credit without a memo, in bytes.
 const CREDIT_BYTES: u64 = 117;
 
-/// The held cut, managed by the core's thread beside its ledger.
+/// Manages the held cut. It lives on the core thread, next to the ledger.
 #[derive(Debug, Default)]
 pub(crate) struct StateServer {
     /// The epoch to hold when it becomes the newest cut.
@@ -33,7 +37,7 @@ pub(crate) struct StateServer {
     /// The newest cut at the last check, and since when it is the newest.
     newest: (Epoch, u64),
     hold: Hold,
-    /// What the held cut cost at the newest one, see [`ShardLedger::held_bytes`].
+    /// The memory that the held cut took as of the newest cut. See [`ShardLedger::held_bytes`].
     held_bytes: usize,
     /// Released cuts, each with the time until which its readers may be catching up.
     released: Vec<(Epoch, u64)>,
@@ -57,14 +61,14 @@ impl StateServer {
         now: u64,
         ask: &Ask,
     ) -> Answer {
-        self.look(replica, now);
+        self.update_hold(replica, now);
         let shard = replica.me().shard;
         match ask {
             Ask::Standing => Answer::Standing(self.standing(replica, disk)),
             Ask::Hold(epoch) => {
                 let decided = replica.decided();
                 let is_ahead = *epoch > decided && epoch.0.saturating_sub(decided.0) <= AHEAD_MAX;
-                // The earliest booking counts, so that nobody can put off another reader's.
+                // The earliest booked epoch wins, so that no reader can postpone another's booking.
                 if is_ahead && self.booked.is_none_or(|booked| *epoch < booked) {
                     self.booked = Some(*epoch);
                 }
@@ -72,7 +76,7 @@ impl StateServer {
             }
             Ask::Head(epoch) => {
                 let Some(held) = self.held(replica, now, *epoch) else { return Answer::Gone };
-                // The header may lack its quorum for a moment.
+                // The header may not have its quorum of signatures yet.
                 let parts = stored::header(disk, shard, *epoch).zip(stored::decision(disk, *epoch));
                 parts.map_or(Answer::Gone, |(header, decision)| {
                     Answer::Head(Box::new(held.head(header, decision)))
@@ -94,24 +98,26 @@ impl StateServer {
                 Answer::Outboxes(Bounded::truncated(replica.ledger().links().map(outbox).collect()))
             }
             Ask::Parcels(destination, first, count) => {
-                // The reader has to catch up from the held cut afterwards.
+                // Count this request as a use of the lease. The reader is still syncing, and will
+                // need the cuts after the held one to catch up.
                 if let Hold::Offered(_, lease) = &mut self.hold {
                     lease.asked(now);
                 }
                 stored::stretch(disk, Column::Outbox, *destination, *first, *count)
                     .map_or(Answer::Gone, Answer::Parcels)
             }
-            // Answered elsewhere from the store.
+            // These requests are answered elsewhere, directly from the store.
             Ask::Follow(_) | Ask::Cuts(_) | Ask::Segment(..) => Answer::Gone,
         }
     }
 
-    /// The memory that the held cut's old versions take.
+    /// Returns the memory taken by the old versions that are kept for the held cut, in bytes.
     pub(crate) fn held_bytes(&self) -> usize {
         self.held_bytes
     }
 
-    /// The oldest cut that readers may have to catch up from. The store keeps all that follows it.
+    /// Returns the oldest cut that readers may still have to catch up from. The store keeps all
+    /// later cuts.
     pub(crate) fn needed_from(&self) -> Option<Epoch> {
         let held = match self.hold {
             Hold::Nothing => None,
@@ -120,9 +126,9 @@ impl StateServer {
         self.released.iter().map(|(epoch, _)| *epoch).chain(held).min()
     }
 
-    /// Called after each step: holds a booked cut when it comes, and releases one that is no longer
-    /// worth its memory.
-    pub(crate) fn look(&mut self, replica: &mut Replica<ShardLedger>, now: u64) {
+    /// Holds a booked cut once it is decided, and releases a held cut that is no longer worth its
+    /// memory. The core calls this after each step.
+    pub(crate) fn update_hold(&mut self, replica: &mut Replica<ShardLedger>, now: u64) {
         self.offer(replica, now);
         // No cut can be held while the next one is being executed.
         if replica.ledger().is_executing() {
@@ -135,7 +141,8 @@ impl StateServer {
             self.released.retain(|(_, until)| now < *until);
         }
         if let Hold::Offered(epoch, lease) = &self.hold {
-            // Of a committee that has closed, readers take only the last state.
+            // Once a committee has been replaced, readers accept only its last state, so an earlier
+            // one is useless.
             let is_closed = replica.committee().since().0 > epoch.0.saturating_add(1);
             if lease.has_ended(now)
                 || is_closed
@@ -158,7 +165,8 @@ impl StateServer {
                     self.hold(replica);
                 }
             }
-            // Several cuts at once after a pause: wait for the next booking.
+            // The booked cut was skipped because several cuts were executed at once, so wait for
+            // the next booking.
             Some(booked) if booked < decided => self.booked = None,
             _ => {}
         }
@@ -198,12 +206,13 @@ impl StateServer {
         }
         self.held_bytes = 0;
         if let Some(held) = replica.ledger_mut().release() {
-            // If there is no thread, it is dropped here.
+            // Free the state on another thread. If that thread cannot be spawned, the state is
+            // dropped here.
             drop(Builder::new().name("held cut".to_owned()).spawn(move || drop(held)));
         }
     }
 
-    /// The held cut, for a request that names `epoch`.
+    /// Returns the held cut if it is that of `epoch`, and records the request in its lease.
     fn held<'a>(
         &mut self,
         replica: &'a Replica<ShardLedger>,
@@ -218,7 +227,8 @@ impl StateServer {
     }
 
     fn standing(&self, replica: &Replica<ShardLedger>, disk: &Disk) -> Standing {
-        // Older ones may be partly deleted.
+        // Search from the first epoch that pruning has left complete, because older cuts may be
+        // partly deleted.
         let from = stored::epoch_key(stored::pruned(disk));
         let oldest = disk
             .range(Column::Cut, &[], &from, 1)
@@ -232,8 +242,8 @@ impl StateServer {
     }
 }
 
-/// About how many bytes the credits have that other shards have not consumed. A reader fetches them
-/// with the state.
+/// Estimates the size of the credits that other shards have not consumed, in bytes. A reader
+/// fetches them with the state.
 fn backlog_bytes(replica: &Replica<ShardLedger>) -> usize {
     let waiting = replica.unacknowledged().map(|(_, credits)| credits);
     usize::try_from(waiting.fold(0, u64::saturating_add).saturating_mul(CREDIT_BYTES))

@@ -34,7 +34,7 @@ pub enum ImportError {
     /// The state cannot be stored.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// It belongs to another network, or to a shard that this one does not have.
+    /// The snapshot belongs to another network, or to a shard that this network does not have.
     #[error("the snapshot {} belongs to shard {shard} of network {network}, not to this network", file.display())]
     Foreign {
         /// The file.
@@ -44,7 +44,7 @@ pub enum ImportError {
         /// Its network.
         network: u32,
     },
-    /// Its content does not match its header.
+    /// The snapshot's content does not match its header.
     #[error("the snapshot {} is invalid", file.display())]
     Refused {
         /// The file.
@@ -53,41 +53,44 @@ pub enum ImportError {
         #[source]
         source: SnapshotError,
     },
-    /// Its hand-overs do not follow from genesis.
+    /// The snapshot's hand-overs do not follow from the genesis.
     #[error("a hand-over in the snapshot {} is invalid", .0.display())]
     HandOver(PathBuf, #[source] SeatError),
-    /// Its records do not have the order that [the format](super::file) prescribes.
+    /// The snapshot's records are not in the order that [the format](super::file) prescribes.
     #[error("the records of the snapshot {} are in a wrong order", .0.display())]
     Order(PathBuf),
 }
 
 impl ShardState {
-    /// Stores the rows that can be too many for one write set: [`ShardLedger::bulk`], and the
-    /// parcels in the file. A store may get them at any time, because nothing reads a credit before
-    /// a header counts it. Returns `false` if `goes_on` has stopped it.
+    /// Stores the rows that can be too many for one write set, namely [`ShardLedger::bulk`] and the
+    /// parcels of credits in the file. Returns `false` if `should_continue` has cancelled the work.
+    ///
+    /// The parcels can safely be stored while the replica still runs on its old state. It reads a
+    /// credit only once one of its headers says that the credit was sent.
     ///
     /// # Errors
     /// [`ImportError::File`] and [`ImportError::Store`].
     pub fn store_bulk(
         &self,
         store: &Store,
-        goes_on: &dyn Fn() -> bool,
+        should_continue: &dyn Fn() -> bool,
     ) -> Result<bool, ImportError> {
         let mut reader = Reader::open(&self.file)?;
         for (outbox, at) in &self.outboxes {
             reader.seek(*at)?;
             while let Some(Part::Parcels(stretch)) = reader.part()? {
                 let row = |parcel| stored::put_parcel(Column::Outbox, outbox.destination, parcel);
-                if !store.commit_in_parts(&mut stretch.0.iter().map(row), goes_on)? {
+                if !store.commit_in_parts(&mut stretch.0.iter().map(row), should_continue)? {
                     return Ok(false);
                 }
             }
         }
-        Ok(store.commit_in_parts(&mut self.ledger.bulk(), goes_on)?)
+        Ok(store.commit_in_parts(&mut self.ledger.bulk(), should_continue)?)
     }
 
-    /// The rows that go into one set with [`ShardLedger::replacing`], in the store of replica `me`,
-    /// whose newest cut was that of `before`.
+    /// Returns the remaining rows, which must be committed atomically with
+    /// [`ShardLedger::replacing`]. They are for the store of replica `me`, whose newest cut so far
+    /// is that of epoch `before`.
     #[must_use]
     pub fn writes(&self, me: ReplicaIndex, before: Epoch) -> Vec<Write> {
         let mut writes = adopt::cut(me, before, &self.head.opening.certified, &self.head.decision);
@@ -96,10 +99,9 @@ impl ShardState {
         writes
     }
 
-    /// Reads a snapshot and verifies all of it: signatures, accounts, objects, credits and
-    /// completeness.
+    /// Reads a snapshot and verifies its signatures, accounts, objects, credits and completeness.
     ///
-    /// Takes some hashes per account and row, and memory for the state, once.
+    /// This takes a few hashes per account and row, and memory for one copy of the state.
     ///
     /// # Errors
     /// [`ImportError`].

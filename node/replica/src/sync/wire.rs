@@ -1,4 +1,6 @@
-//! The requests and answers of state sync, as canonical bytes after a marker byte.
+//! The requests and answers of state sync, encoded as canonical bytes. A request begins with a
+//! marker byte. A replica *holds* a cut while it keeps that cut's state available for others to
+//! fetch.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_archive::Span;
@@ -11,36 +13,38 @@ use smt_types::limits::MAX_SOURCES;
 use smt_types::message::{self, Message};
 use smt_types::{Bounded, Canonical, Epoch, ShardAddress};
 
-/// First byte of a request. Forwarded calls of clients are JSON, which begins with another byte.
+/// The first byte of a state sync request, which distinguishes it from other requests between
+/// nodes.
 pub const MARK: u8 = 1;
 
-/// Longest request in bytes.
+/// The largest request, in bytes.
 const ASK_BYTES_MAX: usize = 16 << 10;
 
 /// A request to a replica about its shard's state.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Ask {
-    /// How far are you, and which cut do you hold? Answer: `Standing`.
+    /// Requests the replica's progress and its held cut. The answer is `Standing`.
     Standing,
-    /// Hold the coming cut of this epoch. Answer: `Standing`.
+    /// Asks the replica to hold the future cut of this epoch. The answer is `Standing`.
     Hold(Epoch),
-    /// The head of the held cut's snapshot. Answer: `Head`.
+    /// Requests the head of the held cut's snapshot. The answer is `Head`.
     Head(Epoch),
-    /// Accounts or objects of the held cut around a path. Answer: `Chunk`.
+    /// Requests the held cut's accounts or objects around a key path. The answer is `Chunk`.
     Chunk(Epoch, Tree, [u8; PATH_BYTES]),
-    /// How much of each of your outboxes is consumed, and which is your newest header that lists
-    /// it? Answer: `Outboxes`.
+    /// Requests, for each outbox, how much has been consumed and the replica's newest header that
+    /// lists it. The answer is `Outboxes`.
     Outboxes,
-    /// From followers: a replica's query after an absence. Answer: `Messages`.
+    /// Carries a protocol query from a follower, of the kind that a replica sends after an absence.
+    /// The answer is `Messages`.
     Follow(message::Ask),
-    /// The last of the credits to a shard from the first number up to the second. Answer:
-    /// `Parcels`.
+    /// Requests the credits to a shard between two credit numbers, beginning with the newest. The
+    /// answer is `Parcels`.
     Parcels(ShardAddress, u64, u64),
-    /// The decided cuts from a position on. The replica waits a while if it has none yet. Answer:
-    /// `Cuts`.
+    /// Requests the decided cuts from a position on. The replica waits a while if it has none yet.
+    /// The answer is `Cuts`.
     Cuts(Position),
-    /// A segment of the archive with the newest epochs of this span that you have. With an offset:
-    /// the rest of one. Answer: `Segment`.
+    /// Requests an archive segment with the newest epochs of this span that the replica has. With
+    /// an offset, it requests the rest of a segment. The answer is `Segment`.
     Segment(Span, Option<u64>),
 }
 
@@ -51,9 +55,9 @@ pub type Position = (Epoch, u32);
 /// The messages of one cut, or some of them if the cut is larger than an answer.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct CutPart {
-    /// In the order of [`follow::cut`](smt_consensus::follow::cut).
+    /// The messages, in the order of [`follow::cut`](smt_consensus::follow::cut).
     pub messages: Vec<Message>,
-    /// Whether the cut ends with them.
+    /// Whether these are the last messages of the cut.
     pub is_last: bool,
 }
 
@@ -62,33 +66,33 @@ pub struct CutPart {
 pub struct Standing {
     /// Its newest cut.
     pub decided: Epoch,
-    /// The oldest cut whose decision it still has.
+    /// The oldest cut whose decision the replica still has.
     pub oldest: Epoch,
-    /// The cut it holds.
+    /// The cut whose state the replica offers.
     pub held: Option<Epoch>,
 }
 
 /// An answer.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Answer {
-    /// To `Standing` and `Hold`.
+    /// The answer to `Standing` and `Hold`.
     Standing(Standing),
-    /// To `Head`.
+    /// The answer to `Head`.
     Head(Box<Head>),
-    /// To `Chunk`.
+    /// The answer to `Chunk`.
     Chunk(StateChunk),
-    /// To `Outboxes`.
+    /// The answer to `Outboxes`.
     Outboxes(Bounded<Outbox, MAX_SOURCES>),
-    /// To `Follow`: messages as a replica would get them.
+    /// The answer to `Follow`, with the messages that a replica would get.
     Messages(Vec<Message>),
-    /// The requested data does not exist, or no longer.
+    /// The replica does not have the requested data, or no longer has it.
     Gone,
-    /// To `Parcels`.
+    /// The answer to `Parcels`.
     Parcels(Stretch),
-    /// To `Cuts`: consecutive cuts, and the newest header if there are more.
+    /// The answer to `Cuts`, with consecutive cuts, and the newest header if more cuts follow.
     Cuts(Vec<CutPart>, Option<Box<CertifiedHeader>>),
-    /// To `Segment`: its next bytes without the checksum, and what to request next unless they are
-    /// the last.
+    /// The answer to `Segment`, with the segment's next bytes (its checksum is never sent), and the
+    /// span and offset to request next if more bytes follow.
     Segment(Vec<u8>, Option<(Span, u64)>),
 }
 

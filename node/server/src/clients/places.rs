@@ -1,4 +1,7 @@
-//! Counts connections by client address, and chooses which one a full endpoint closes.
+//! Counts connections by client address, and chooses which one to close when the endpoint is full.
+//!
+//! A *place* is the slot that one connection occupies. It counts against the client's address and
+//! against each network that contains the address.
 
 use crate::lock;
 use ipnet::IpNet;
@@ -18,12 +21,13 @@ pub(crate) struct Places {
 #[derive(Debug, Default)]
 struct Table {
     counts: HashMap<IpNet, usize>,
-    /// Each place by its address and its number, with the token that tells its holder to leave.
+    /// For each place, the token whose cancellation closes its connection. The key is the client's
+    /// address and the place's serial number.
     holders: BTreeMap<(IpAddr, u64), CancellationToken>,
     issued: u64,
 }
 
-/// Dropping it gives the place back.
+/// One occupied place. Dropping it releases the place.
 #[derive(Debug)]
 pub(crate) struct Place {
     of: Arc<Places>,
@@ -35,10 +39,11 @@ impl Places {
         Arc::new(Places { table: Mutex::default(), per_address_max })
     }
 
-    /// Gives `ip` one more place. `evicted` is cancelled if it loses the place to another client.
+    /// Gives `ip` one more place. The token `evicted` is cancelled if `ip` later loses the place to
+    /// another client.
     ///
     /// # Errors
-    /// The network that has all the places that it may have, and their number.
+    /// A network that contains `ip` is at its limit. The error has that network and the limit.
     pub(crate) fn enter(
         self: &Arc<Self>,
         ip: IpAddr,
@@ -61,15 +66,18 @@ impl Places {
         Ok(Place { of: self.clone(), key })
     }
 
-    /// Takes a place from the network that holds most, and within it from the busiest address. That
-    /// happens only if the network holds more than that of `newcomer`, which has entered already.
-    /// Returns whether a place was taken.
+    /// Evicts one connection to make room for `newcomer`, whose own place is already counted.
+    /// Returns whether a connection was evicted.
+    ///
+    /// It picks the IP network that holds the most places, then the address in it that holds the
+    /// most, and evicts that address's newest connection. Nothing is evicted unless the picked
+    /// network holds more places than the newcomer's network.
     pub(crate) fn evict_for(&self, newcomer: Option<IpAddr>) -> bool {
         let mut table = lock(&self.table);
         let own = newcomer
             .and_then(|ip| client_networks(ip).next_back())
             .map_or(1, |(widest, _)| table.count(&widest));
-        // Of two networks with the same places, the wider one is chosen.
+        // If two networks hold equally many places, choose the wider one.
         let heaviest =
             table.counts.iter().max_by_key(|(network, count)| (**count, !network.prefix_len()));
         let Some((heaviest, _)) = heaviest.filter(|(_, count)| **count > own) else { return false };

@@ -8,16 +8,19 @@ use std::net::IpAddr;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-/// Most buckets. When there are so many, the full ones are deleted. If none is full, new clients
-/// share one bucket. So an attacker with many addresses slows down new clients, but cannot use up
-/// memory.
+/// The maximum number of buckets. At this limit, the buckets that have refilled completely are
+/// deleted. If there are none, new clients share one bucket. So an attacker with many addresses can
+/// slow down new clients, but cannot exhaust memory.
 const BUCKETS_MAX: usize = 16_384;
 
+/// A token bucket of CPU time for each client network.
+///
 /// A bucket holds at most `rate × burst`. Work may begin while the bucket is above zero, and may
-/// take it below. So a single call may exceed the burst, and is then paid off.
+/// take it below zero. So a single call may exceed the burst, and the client then waits until the
+/// debt is paid off.
 #[derive(Debug)]
 pub(super) struct RateLimit {
-    /// The CPU time that a client gets in a second.
+    /// The CPU time that a client gets per second.
     rate: Duration,
     burst: Duration,
     /// When each network's bucket will be full again.
@@ -29,8 +32,8 @@ impl RateLimit {
         RateLimit { rate, burst, full_at: Mutex::default() }
     }
 
-    /// How long the emptiest bucket of a client's networks stays below zero; `None` if work may
-    /// begin.
+    /// Returns the time until all buckets of the client's networks are above zero again, or `None`
+    /// if work may begin now.
     pub(super) fn overdraft(&self, ip: IpAddr, now: Instant) -> Option<Duration> {
         let mut buckets = lock(&self.full_at);
         let of = |(network, _)| {
@@ -56,11 +59,13 @@ impl RateLimit {
     }
 }
 
-/// The network itself if there is room for its bucket, or else the key of the shared bucket.
+/// Returns the key of the bucket for `network`: the network itself if the table has room for it, or
+/// else the key of the shared bucket.
 fn key(buckets: &mut HashMap<IpNet, Instant>, network: IpNet, now: Instant) -> IpNet {
     let has_room =
         |buckets: &HashMap<_, _>| buckets.len() < BUCKETS_MAX || buckets.contains_key(&network);
-    // A search takes long, so none is made while the shared bucket is in use.
+    // Scanning the table for refilled buckets is slow, so skip the scan while the shared bucket is
+    // in use.
     if !has_room(buckets) && buckets.get(&IpNet::default()).is_none_or(|full_at| *full_at <= now) {
         buckets.retain(|_, full_at| *full_at > now);
     }

@@ -1,4 +1,5 @@
-//! The faucet's book: what each client has got today, and the payments that are not in a cut yet.
+//! The faucet's book: what each client has received today, and the signed payments that are not in
+//! a cut yet.
 
 use super::Allowance;
 use ipnet::IpNet;
@@ -13,23 +14,25 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::Duration;
 
-/// Only later versions of the book's file have the field `version`.
+/// The format version of the book's file. Files of this version omit the field `version`; only
+/// later versions will have it.
 pub(super) const VERSION: u32 = 1;
 
 const DAY_US: u64 = 86_400_000_000;
 
-/// Payments to one client in a day, however small: each costs the faucet a fee, and may create an
-/// account.
+/// The maximum number of payments to one client in a day. Even tiny payments count, because each
+/// costs the faucet a fee and may create an account.
 pub(super) const CLIENT_PAYMENTS_MAX: u32 = 20;
 
-/// Clients in a day. This bounds the file, which is rewritten for each payment.
+/// The maximum number of clients in a day. This bounds the file, which is rewritten for each
+/// payment.
 pub(super) const CLIENTS_MAX: usize = 10_000;
 
-/// Payments that are not in a cut yet.
+/// The maximum number of signed payments that are not in a cut yet.
 pub(super) const PENDING_MAX: usize = 64;
 
-/// The same on a development network, where a test may fund many accounts at once. A replica holds
-/// so many payments of one payer.
+/// The maximum number of pending payments on a development network, where a test may fund many
+/// accounts at once. It equals the number of payments that a replica holds for one payer.
 const DEVELOPMENT_PENDING_MAX: usize = 1_024;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -40,7 +43,7 @@ pub(super) struct Book {
     /// The first seq that is neither signed nor used.
     next_seq: u64,
     pending: Vec<Pending>,
-    /// The day that `clients` is about, counted from 1970. It never goes back.
+    /// The day to which `clients` refers, in days since 1970. It never decreases.
     day: u64,
     clients: BTreeMap<IpAddr, Taken>,
 }
@@ -62,7 +65,7 @@ struct Taken {
 
 /// A client's request, at the time of the newest cut.
 #[derive(Clone, Copy)]
-pub(super) struct Wish {
+pub(super) struct Claim {
     pub(super) client: IpAddr,
     pub(super) amount: Amount,
     pub(super) time_us: u64,
@@ -76,15 +79,17 @@ pub(super) struct Funds {
 }
 
 impl Book {
-    /// Forgets the seqs of another account. The limits stay, so that a new key gives nobody a
-    /// second allowance.
+    /// Binds the book to `account`, and discards the seqs and pending payments of any other
+    /// account. What each client has received today is kept, so that changing the faucet's key
+    /// gives nobody a second allowance.
     pub(super) fn use_account(&mut self, account: Address) {
         if self.account.replace(Hex32(account.0)) != Some(Hex32(account.0)) {
             (self.next_seq, self.pending) = (0, Vec::new());
         }
     }
 
-    /// Notes that a cut has used all seqs below `next_seq`.
+    /// Records that a cut has used all seqs below `next_seq`, and drops the pending payments with
+    /// those seqs.
     pub(super) fn settle(&mut self, next_seq: Seq) {
         self.pending.retain(|pending| pending.seq >= next_seq.0);
         self.next_seq = self.next_seq.max(next_seq.0);
@@ -98,26 +103,27 @@ impl Book {
         self.pending.iter().map(|pending| pending.payment.clone()).collect()
     }
 
-    /// Whether the faucet may pay.
+    /// Checks that a limited faucet may grant `claim`: the funds, the daily limits and the number
+    /// of pending payments must all allow it.
     pub(super) fn check(
         &self,
         allowance: &Allowance,
         funds: Funds,
-        wish: Wish,
+        claim: Claim,
     ) -> Result<(), RpcError> {
         let max = allowance.client_daily;
-        if wish.amount.0 > max {
+        if claim.amount.0 > max {
             let text = format!("the faucet pays a client at most {max} a day");
             return Err(RpcError::new(ErrorKind::FaucetLimit, text)
                 .with("max", max)
                 .retryable(false));
         }
-        self.check_funds(funds, wish.amount)?;
-        self.check_day(allowance, wish)?;
+        self.check_funds(funds, claim.amount)?;
+        self.check_day(allowance, claim)?;
         self.check_pending(PENDING_MAX)
     }
 
-    /// Whether a development faucet may pay.
+    /// Checks that a development faucet, which has no daily limits, may pay `amount`.
     pub(super) fn check_without_limits(
         &self,
         funds: Funds,
@@ -142,6 +148,7 @@ impl Book {
         Ok(())
     }
 
+    /// Checks that the balance covers `amount` and its fee, after all pending payments.
     fn check_funds(&self, Funds { balance, fee }: Funds, amount: Amount) -> Result<(), RpcError> {
         let left = self
             .pending
@@ -158,16 +165,18 @@ impl Book {
         Err(RpcError::new(ErrorKind::FaucetDrained, text).with("left", left))
     }
 
+    /// Checks the daily limits of the client, of its IP networks, and of all clients together.
     fn check_day(
         &self,
         allowance: &Allowance,
-        Wish { client, amount, time_us }: Wish,
+        Claim { client, amount, time_us }: Claim,
     ) -> Result<(), RpcError> {
         if time_us / DAY_US > self.day {
-            // No single amount exceeds a day's limits.
+            // A new day has begun, so nothing is used up yet. No further check is needed, because a
+            // single amount never exceeds a day's limits.
             return Ok(());
         }
-        // The tightest of the client's networks counts.
+        // Of the networks that contain the client, the one with the least allowance left decides.
         let usage = client_networks(client).map(|(network, multiple)| {
             let (taken, max) =
                 (self.taken_in(network), allowance.client_daily.saturating_mul(multiple.into()));
@@ -213,7 +222,7 @@ impl Book {
             .with("retry_after_ms", wait.as_millis()))
     }
 
-    /// What the clients of a network have got today.
+    /// Returns what all clients in `network` have received today.
     fn taken_in(&self, network: IpNet) -> Taken {
         let clients = self.clients.range(network.network()..=network.broadcast());
         clients.fold(Taken::default(), |sum, (_, taken)| Taken {
@@ -223,17 +232,18 @@ impl Book {
     }
 
     /// Counts a payment that [`Book::check`] has allowed.
-    pub(super) fn count(&mut self, wish: Wish) {
-        let today = wish.time_us / DAY_US;
+    pub(super) fn count(&mut self, claim: Claim) {
+        let today = claim.time_us / DAY_US;
         if today > self.day {
             (self.day, self.clients) = (today, BTreeMap::new());
         }
-        let taken = self.clients.entry(key(wish.client)).or_default();
-        taken.amount = taken.amount.saturating_add(wish.amount.0);
+        let taken = self.clients.entry(key(claim.client)).or_default();
+        taken.amount = taken.amount.saturating_add(claim.amount.0);
         taken.payments = taken.payments.saturating_add(1);
     }
 
-    /// Keeps the payment with the next seq until that seq is used.
+    /// Records `signed` as the pending payment with the next seq. It stays in the book until that
+    /// seq is used.
     pub(super) fn add_pending(&mut self, signed: SignedPayment) -> SignedPayment {
         let (amount, payment) = (signed.payment.amount.0, HexBytes(signed.to_bytes()));
         self.pending.push(Pending { seq: self.next_seq, amount, payment });

@@ -1,4 +1,4 @@
-//! Answers `smt_faucet`. [`crate::faucet`] has the kinds of faucet and their rules.
+//! Serves `smt_faucet`. See [`crate::faucet`] for the kinds of faucet and their rules.
 
 use super::{Cut, Faucet, Purse};
 use crate::context::{self, after};
@@ -33,7 +33,8 @@ pub(crate) struct FaucetService {
 }
 
 impl FaucetService {
-    /// What `smt_nodeInfo` reports: this node's faucet, or else where the network's is.
+    /// Returns what `smt_nodeInfo` reports: this node's faucet if it has one, or else the URL of
+    /// the network's faucet.
     pub(crate) fn info(&self) -> (Option<schema::FaucetInfo>, Option<String>) {
         let purse = match &self.faucet {
             Faucet::None { url } => return (None, url.clone()),
@@ -47,8 +48,8 @@ impl FaucetService {
         (Some(info), None)
     }
 
-    /// Answers a client of this node. On a development network the payee's shard pays, so that the
-    /// money can be spent at once.
+    /// Serves `smt_faucet` for a client of this node. On a development network, a replica of the
+    /// payee's shard pays, so that the money can be spent at once.
     pub(crate) async fn call(&self, params: schema::Faucet) -> Result<Submitted, RpcError> {
         let is_development = self.purse()?.is_development();
         match self.node.home(&params.address)? {
@@ -59,8 +60,9 @@ impl FaucetService {
         }
     }
 
-    /// Has exactly one replica of a shard pay, because each would pay from its own account. A query
-    /// first finds one that answers.
+    /// Forwards the call to exactly one replica of `shard`. Sending it to several would pay several
+    /// times, because each replica has its own faucet account. So a harmless query first finds a
+    /// replica that responds.
     async fn forward(
         &self,
         shard: ShardAddress,
@@ -95,7 +97,7 @@ impl FaucetService {
         let cut = self.account(purse).await?;
         let signed =
             block_in_place(|| purse.sign(&self.node.view.genesis, cut, client, payee, amount))?;
-        // The faucet is the client of this payment, so it is the one that repeats.
+        // The faucet is the payer, so retrying this payment is its job, not the caller's.
         loop {
             match self.payments.submit(HexBytes(signed.to_bytes()), wait).await {
                 Err(error) if error.retryable && after(RETRY) < context::deadline() => {
@@ -108,7 +110,7 @@ impl FaucetService {
         }
     }
 
-    /// Submits signed payments until their seqs are used, also if their clients are gone or the
+    /// Resubmits signed payments until their seqs are used, even if their clients are gone or the
     /// node has restarted.
     pub(crate) async fn resubmit(self: Arc<Self>) {
         let Ok(purse) = self.purse() else { return };
@@ -116,13 +118,13 @@ impl FaucetService {
             tokio::time::sleep(RESUBMIT).await;
             let Ok(cut) = self.account(purse).await else { continue };
             let pending = block_in_place(|| purse.pending(cut.next_seq));
-            // Only a used seq ends a payment, so the answers do not matter.
+            // A payment stays pending until a cut has used its seq, so the answers do not matter.
             drop(self.payments.submit_all(pending, WaitFor::Received).await);
         }
     }
 
-    /// The balance of a faucet with its own key, and what it may pay in a day. It is `None` if the
-    /// core does not answer within a second.
+    /// Returns the balance and the daily limit of a limited faucet. Returns `None` if this node has
+    /// no such faucet, or if the core does not answer within a second.
     pub(crate) async fn funds(&self) -> Option<(u64, u64)> {
         let purse = self.purse().ok().filter(|purse| !purse.is_development())?;
         let cut =
@@ -137,7 +139,8 @@ impl FaucetService {
         }
     }
 
-    /// The faucet's account. A limited faucet takes it from the newest cut, unless that is old.
+    /// Reads the faucet's account. A development faucet reads the current state. A limited faucet
+    /// reads the newest cut, and fails if that cut is stale.
     async fn account(&self, purse: &Purse) -> Result<Cut, RpcError> {
         let (address, is_live) = (purse.address(), purse.is_development());
         if !is_live {
@@ -158,8 +161,8 @@ impl FaucetService {
     }
 }
 
-/// The error for a payment that is signed. The usual advice, to send the same request again, would
-/// ask for a second payment.
+/// Rewrites an error that occurred after the payment was signed. It must not be retryable, because
+/// sending the same request again would ask for a second payment.
 fn after_signing(id: PaymentId, error: RpcError) -> RpcError {
     if !error.retryable {
         return RpcError {

@@ -109,25 +109,25 @@ fn the_book_is_bounded() {
     let (bench, mut book) = (Bench::new(), Book::default());
     let allowance = Allowance { daily: u64::MAX, ..ALLOWANCE };
     let funds = Funds { balance: Amount(u64::MAX), fee: Amount(0) };
-    let wish = |n: usize| Wish {
+    let claim = |n: usize| Claim {
         client: IpAddr::V4((n as u32).into()),
         amount: Amount(1),
         time_us: bench.cut.time_us,
     };
     let signed = smt_api::example::signed_payment();
     let enter = |book: &mut Book, n| {
-        book.count(wish(n));
+        book.count(claim(n));
         book.add_pending(signed.clone());
     };
     (0..PENDING_MAX).for_each(|n| enter(&mut book, n));
-    assert_eq!(book.check(&allowance, funds, wish(0)).unwrap_err().kind, ErrorKind::Overloaded);
+    assert_eq!(book.check(&allowance, funds, claim(0)).unwrap_err().kind, ErrorKind::Overloaded);
     (PENDING_MAX..CLIENTS_MAX).for_each(|n| enter(&mut book, n));
     book.settle(book.next_seq());
     assert_eq!(
-        book.check(&allowance, funds, wish(CLIENTS_MAX)).unwrap_err().kind,
+        book.check(&allowance, funds, claim(CLIENTS_MAX)).unwrap_err().kind,
         ErrorKind::FaucetLimit
     );
-    assert_eq!(book.check(&allowance, funds, wish(0)), Ok(()));
+    assert_eq!(book.check(&allowance, funds, claim(0)), Ok(()));
 }
 
 #[test]

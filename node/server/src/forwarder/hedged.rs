@@ -1,11 +1,11 @@
-//! Starts attempts one after another, without waiting long for any of them.
+//! Hedged requests: if an attempt is slow, the next one starts while the first keeps running.
 
 use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use std::time::Duration;
 
-/// Attempts at one task, of which the caller needs only the first that succeeds.
+/// Several attempts at one task, of which the caller needs only the first that succeeds.
 pub(super) struct Hedged<'a, T> {
     waiting: std::vec::IntoIter<BoxFuture<'a, T>>,
     running: FuturesUnordered<BoxFuture<'a, T>>,
@@ -27,8 +27,8 @@ impl<'a, T> Hedged<'a, T> {
         }
     }
 
-    /// The next result. It starts one more attempt, and another after each `delay` without a
-    /// result.
+    /// Returns the next result, or `None` once all attempts have finished. Starts one more attempt
+    /// at once, and another after each `delay` without a result, up to `running_max` at a time.
     pub(super) async fn next(&mut self) -> Option<T> {
         loop {
             self.running.extend(self.waiting.next());

@@ -1,8 +1,10 @@
-//! Where to look for a payment or operation, whose id does not name its shard.
+//! Decides which shards to ask for a payment or operation. Its id does not reveal its *home*, the
+//! shard that processes it.
 //!
-//! In a network of up to 243 shards a node asks them all. In a larger one it asks those of its
-//! district, and the shard that it remembers for an id which has passed through it. A client that
-//! is told `unknown_transaction` submits its payment again, which is always safe.
+//! In a network of up to 243 shards, a node asks all shards. In a larger one, it asks only the
+//! shards of its *district*, the nearby shards in an enclosing triangle. It also remembers the home
+//! of recent ids that have passed through it. A client that gets `unknown_transaction` submits its
+//! payment again, which is always safe.
 
 use smt_consensus::routes::DISTRICT_LEVELS;
 use smt_consensus::topology::district;
@@ -10,13 +12,13 @@ use smt_types::ShardAddress;
 use smt_types::crypto::Cache;
 use std::sync::OnceLock;
 
-/// Levels of the largest network that is searched as a whole.
+/// The number of levels of the largest network in which a node asks all shards.
 const SEARCHED_LEVELS: u8 = 5;
 
-/// Ids that are remembered: 3 MiB.
+/// The number of ids whose homes are remembered, which takes 3 MiB.
 const IDS_MAX: usize = 1 << 16;
 
-/// The shards of recent ids. They are only hints.
+/// A cache of the home shards of recent ids. Its entries are only hints.
 #[derive(Debug)]
 pub(crate) struct Homes {
     own: ShardAddress,
@@ -38,7 +40,8 @@ impl Homes {
         self.known.get()?.held(id)
     }
 
-    /// What to add to the message that a search has found nothing.
+    /// Returns a suffix for a "not found" message, which warns that this node searches only part of
+    /// the network. It is empty if the node searches all shards.
     pub(crate) fn caveat(&self) -> String {
         match self.searched() {
             ShardAddress::ROOT => String::new(),
@@ -51,8 +54,9 @@ impl Homes {
         }
     }
 
-    /// The shards to ask: `likely` and those of the own district, and then the distant ones.
-    pub(super) fn in_turn(&self, likely: Option<ShardAddress>) -> [Vec<ShardAddress>; 2] {
+    /// Returns the shards to ask, in two rounds: first `likely` and the shards of this node's
+    /// district, then the distant ones.
+    pub(super) fn search_order(&self, likely: Option<ShardAddress>) -> [Vec<ShardAddress>; 2] {
         let others =
             self.searched().shards(self.own.level()).filter(|shard| Some(*shard) != likely);
         let (near, far): (Vec<_>, Vec<_>) =

@@ -1,13 +1,14 @@
 //! Carries the calls of all clients to one replica, and their answers back. [`forwarded`] describes
 //! the protocol.
 //!
-//! The replica holds a call in memory until it has answered. So a call is charged to its client for
-//! that long, even if the client has gone, out of a window that is smaller than what a replica
-//! grants to a node.
+//! The replica keeps a call in memory until it has answered. So the call is charged to its client
+//! for that long, even if the client has disconnected. The charge comes out of the link's *window*,
+//! a memory budget that is smaller than what a replica grants to one node.
 //!
-//! The replica does not limit this node's clients, and a query's time and the length of its answer
-//! are known only afterwards. So a client has only a few queries at a replica at once. Its others
-//! wait here, and are refused if those have overdrawn its budget.
+//! This node must rate-limit its clients, because the replica does not. But a query's CPU time and
+//! answer size are known only after it has run. So a client may have only a few queries running at
+//! a replica, each of which holds a permit called a *turn*. The client's other queries wait here.
+//! They are refused if the earlier ones have overdrawn the client's CPU budget.
 
 use crate::clients::{Budget, Payer};
 use crate::context::{self, after};
@@ -30,33 +31,38 @@ use tokio::time::{Instant, timeout_at};
 /// The memory that the calls of this node's clients share at a replica.
 const WINDOW_BYTES: usize = 32 << 20;
 
-/// Most queries that a client and the networks around it have at a replica at once, for calls and
-/// again for subscriptions.
+/// The maximum number of queries that a client's widest network may have at a replica at once.
+/// Calls and subscriptions are counted separately.
 const QUERIES_MAX: usize = 32;
 
-/// Requests under way at once: one that the replica holds open, and the one that releases it.
+/// The maximum number of network requests in flight to the replica. The replica holds one request
+/// open until it has answers to return. A second request brings new calls, and makes the replica
+/// respond to the first.
 const REQUESTS_MAX: usize = 2;
 
 /// Time limit for a request, which includes [`forwarded::HOLD`] and the transfer of a long answer.
 const REQUEST_LIMIT: Duration = Duration::from_secs(10);
 
-/// How long a request waits while this node's other requests to the replica take all places.
+/// How long to wait before sending a request, if this node already has the maximum number of other
+/// requests open to the replica.
 const BUSY_LIMIT: Duration = Duration::from_secs(1);
 
-/// The bytes of a call in a request beside its parameters, at most.
+/// An upper bound on the bytes that a call takes in a request, besides its parameters.
 const ENVELOPE_BYTES: usize = 128;
 
-/// Most CPU time that a client is charged for a call on a replica's word.
+/// The most CPU time that a client is charged for one call. The time is reported by the replica,
+/// which may be faulty.
 const SPENT_MAX: Duration = Duration::from_millis(100);
 
-/// The way to one replica.
+/// The channel that carries this node's forwarded calls to one replica.
 pub(super) struct Link {
-    /// The window bounds this queue.
+    /// The queue of calls for the link's task. The channel is unbounded, but `window` limits what
+    /// is put into it.
     calls: mpsc::UnboundedSender<(Call, Pending)>,
     window: Arc<Memory>,
-    /// The account for the calls of the node itself.
+    /// The memory account for calls that the node makes for itself.
     own: Share,
-    /// The turns of the clients' queries.
+    /// The semaphores that limit concurrent queries, by client network and budget.
     turns: Mutex<HashMap<(IpNet, Budget), Arc<Semaphore>>>,
 }
 
@@ -71,7 +77,7 @@ struct Pending {
 }
 
 impl Link {
-    /// Starts the link's task, which ends with the link or with the replica.
+    /// Spawns the link's task, which ends when the link is dropped or this node stops.
     pub(super) fn open(handle: &ReplicaHandle, peer: PeerId) -> Link {
         let (calls, handed_over) = mpsc::unbounded_channel();
         handle.spawn(run(handle.swarm().clone(), peer, handed_over));
@@ -104,7 +110,8 @@ impl Link {
     fn turns_of(&self, account: (IpNet, Budget)) -> Arc<Semaphore> {
         let mut turns = lock(&self.turns);
         if turns.len() == turns.capacity() {
-            // Idle clients are forgotten before the table grows. The spare room keeps that rare.
+            // Remove idle clients before the table has to grow. Reserving spare room afterwards
+            // keeps this scan rare.
             turns.retain(|_, turns| Arc::strong_count(turns) > 1);
             let busy = turns.len();
             turns.reserve(busy);
@@ -112,8 +119,8 @@ impl Link {
         turns.entry(account).or_insert_with(|| Arc::new(Semaphore::new(QUERIES_MAX))).clone()
     }
 
-    /// Queues a call of the running request, which keeps its turn until it is answered. The
-    /// receiver fails if the answer is lost.
+    /// Queues a call on behalf of the running request, and returns the receiver for its answer. The
+    /// call keeps its `turn` until it is answered. The receiver fails if the answer is lost.
     ///
     /// # Errors
     /// `overloaded` if the client's calls fill its share of the window; `body_too_large`.
@@ -158,11 +165,14 @@ impl Link {
 struct Calls {
     unsent: Queue<(Call, Pending)>,
     sent: HashMap<u64, Pending>,
-    /// It begins at random, so that answers from before a restart of this node match no call.
+    /// The counter for call ids. It starts at a random value, so that answers to calls from before
+    /// a restart of this node match no new call.
     next_id: u64,
     next_sweep: Instant,
 }
 
+/// The link's task. It sends the queued calls to `peer`, and keeps a request open while any call
+/// awaits its answer. It ends when the link is dropped.
 async fn run(
     swarm: SwarmHandle,
     peer: PeerId,
@@ -192,7 +202,7 @@ async fn run(
             }
             Some(response) = requests.next() => match response.ok().and_then(|body| forwarded::decode_response(&body)) {
                 Some(answers) => calls.deliver(answers),
-                // The lost response may have had the answer of any call.
+                // The lost response may have contained the answer to any call, so fail them all.
                 None => calls.sent.clear(),
             },
         }
@@ -200,6 +210,8 @@ async fn run(
 }
 
 impl Calls {
+    /// Takes the calls for the next request from the queue, and gives each an id. Calls for which
+    /// nobody waits any more are dropped.
     fn next_request(&mut self) -> Vec<Call> {
         let taken = self.unsent.take(OTHER_REQUEST_BYTES_MAX, CALLS_MAX);
         let wanted = taken.into_iter().filter(|(_, pending)| !pending.reply.is_closed());
@@ -216,9 +228,11 @@ impl Calls {
         numbered.collect()
     }
 
+    /// Passes each answer to its caller, and charges the caller for the replica's CPU time.
     fn deliver(&mut self, answers: Vec<Answer>) {
         for answer in answers {
-            // The turn ends only after the client has been charged.
+            // Binding `_turn` keeps the turn until the client has been charged, so that its next
+            // query sees the charge.
             let Some(Pending { reply, payer, since, _turn, .. }) = self.sent.remove(&answer.id)
             else {
                 continue;
@@ -229,7 +243,7 @@ impl Calls {
             // The client may be gone, or another replica may have been faster.
             drop(reply.send(answer));
         }
-        // A faulty replica may never answer a call.
+        // A faulty replica may never answer a call, so drop overdue calls once a second.
         if self.next_sweep <= Instant::now() {
             self.sent.retain(|_, pending| pending.deadline.elapsed() < REQUEST_LIMIT);
             self.sent.shrink_to_fit();

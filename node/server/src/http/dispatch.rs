@@ -1,4 +1,11 @@
-//! Processes a request from its bytes to the bytes of the reply.
+//! Processes a JSON-RPC request, from the bytes of its body to the bytes of the reply.
+//!
+//! A request is one call or a batch of calls. Each call has a price, which counts against the
+//! client's rate limit. The memory of the request and of the reply counts against the client too: a
+//! *charge* reserves it for as long as the node keeps them.
+//!
+//! A *will* is an operation that a WebSocket client has deposited, for the node to submit when the
+//! connection ends.
 
 use super::login;
 use super::request::{self, Call, Request};
@@ -40,9 +47,10 @@ const ID_BYTES_MAX: usize = 256;
 const WILL_PATIENCE: Duration = Duration::from_secs(10);
 const WILL_PAUSE: Duration = Duration::from_millis(250);
 
-/// A back end without its type, so that the server is compiled once and not for each back end.
+/// A type-erased back end, so that the server is compiled once and not for each back end.
 trait Handler: Send + Sync {
-    /// Decodes the parameters at once. The result does not borrow `params`.
+    /// Decodes the parameters immediately, and returns the rest of the call as a future that does
+    /// not borrow `params`.
     fn call<'a>(
         &'a self,
         row: &'static MethodRow,
@@ -114,19 +122,19 @@ pub(crate) struct Caller<'a> {
     pub(crate) client: &'a Client,
     /// The connection's subscriptions, if it is a WebSocket.
     pub(crate) subscriptions: Option<&'a Subscriptions>,
-    /// Its wills, likewise.
+    /// The connection's wills, if it is a WebSocket.
     pub(crate) wills: Option<&'a Wills>,
-    /// The address of this machine that it is connected to.
+    /// The address of this machine that the client has connected to.
     pub(crate) local: IpAddr,
-    /// Whether the request has the node's token.
+    /// Whether the request carries the node's admin token.
     pub(crate) admin: bool,
 }
 
 /// A reply's text with the memory held for it.
 pub(crate) struct Reply {
     pub(crate) text: String,
-    /// Empty for an error that refuses a whole request. That is short, and a connection has few
-    /// requests at a time.
+    /// The memory charged for the text. An error that refuses a whole request is not charged,
+    /// because it is short and a connection has few requests at a time.
     pub(crate) charges: Vec<Charge>,
 }
 
@@ -152,14 +160,14 @@ impl Answer {
     }
 }
 
-/// A result and the subscription it announces.
+/// A call's result as JSON, and the subscription to start if the call has created one.
 type Done = (String, Option<Start>);
 
 /// A running call. It owns its decoded parameters and does not borrow the request.
 struct Begun<'a> {
     /// The id as written; none for a notification.
     id: Option<String>,
-    /// `None` if it names no method.
+    /// The method's row in the method table, or `None` if the call names no known method.
     row: Option<&'static MethodRow>,
     work: Result<Work<'a, Done>, RpcError>,
 }
@@ -170,7 +178,7 @@ pub(crate) struct Dispatcher {
     pub(crate) config: RpcConfig,
     pub(crate) clients: Arc<Clients>,
     pub(crate) traffic: Traffic,
-    /// Open calls of all WebSockets.
+    /// The number of open calls on all WebSockets together.
     pub(crate) socket_calls: AtomicUsize,
 }
 
@@ -190,15 +198,15 @@ impl Dispatcher {
         self.handler.health()
     }
 
-    /// All values for `/metrics`, with the number of open connections.
+    /// Returns the text of `/metrics`. `connections` is the number of open connections.
     pub(crate) async fn metrics(&self, connections: usize) -> String {
         let (held, charged) = (self.clients.memory.used(), self.clients.charged());
         let (calls, errors) = (self.traffic.calls(), self.traffic.errors());
         self.handler.metrics(TrafficSample { connections, held, charged, calls, errors }).await
     }
 
-    /// Answers an HTTP body or a WebSocket message, for which `charge` holds memory. Never fails
-    /// and never panics: errors are in the reply.
+    /// Answers an HTTP body or a WebSocket message. `charge` is the memory reserved for `body`.
+    /// This never fails and never panics, because all errors become part of the reply.
     pub(crate) async fn process(
         &self,
         body: Vec<u8>,
@@ -217,8 +225,8 @@ impl Dispatcher {
                 return self.refuse(calls.iter().flatten().next().filter(|_| !is_batch), &error);
             }
         };
-        // Calls may wait for a minute, so the request is freed before. Their decoded parameters
-        // take about as much as their text.
+        // Calls may wait for a minute, so the body is freed before they run. Keep charging only for
+        // the decoded parameters, which take about as much memory as their text.
         charge.shrink(
             calls
                 .iter()
@@ -253,7 +261,8 @@ impl Dispatcher {
         }
     }
 
-    /// Decodes a request. Errors before the first call cost as much as one call.
+    /// Parses a request into its calls. A request that is rejected as a whole costs the client as
+    /// much as one call.
     fn parse<'a>(&self, body: &'a [u8], caller: Caller<'_>) -> Result<Request<'a>, RpcError> {
         let free = |error: RpcError| caller.client.pay(1).err().unwrap_or(error);
         let max = self.config.request_bytes_max;
@@ -342,6 +351,8 @@ impl Dispatcher {
         Begun { id, row, work }
     }
 
+    /// Charges a call's price, checks its permission and its login, and returns the future that
+    /// runs it. That future turns a panic or a timeout into an error.
     fn prepare<'a>(
         &'a self,
         row: &'static MethodRow,
@@ -357,7 +368,7 @@ impl Dispatcher {
             return Err(unauthorized(row.name));
         }
         let viewer = login.map(|login| self.verify(login, caller)).transpose()?;
-        // A method with a `timeout_ms` sets its own deadline.
+        // This is the default deadline. A method that has a `timeout_ms` parameter replaces it.
         let deadline = Some(after(Duration::from_millis(schema::TIMEOUT_MS_DEFAULT.into())));
         let context = Context { viewer, payer: caller.client.paying(Budget::Calls), deadline };
         let work = AssertUnwindSafe(context.scope(self.route(row, params, caller)?)).catch_unwind();
@@ -390,25 +401,31 @@ impl Dispatcher {
         login::verify(&text, &self.handler.realm(), &self.config.allowed_hosts, caller.local)
     }
 
-    /// Submits the wills of a connection that has ended. Its client has paid their price, but they
-    /// still count against its other limits.
-    pub(super) async fn execute(&self, wills: &Wills, client: &Client) {
+    /// Submits the wills of a connection that has ended. The client paid their price when it set
+    /// them, but they still count against its other limits.
+    pub(super) async fn submit_wills(&self, wills: &Wills, client: &Client) {
         let wills = wills.take();
-        let all = wills.iter().map(|(operation, _)| self.insist(operation)).collect::<Vec<_>>();
+        let all = wills
+            .iter()
+            .map(|(operation, _)| self.submit_with_retries(operation))
+            .collect::<Vec<_>>();
         let context = Context { viewer: None, payer: client.paying(Budget::Calls), deadline: None };
         if tokio::time::timeout(WILL_PATIENCE, context.scope(join_all(all))).await.is_err() {
             tracing::debug!("a will has not run in time");
         }
     }
 
-    async fn insist(&self, operation: &HexBytes) {
+    async fn submit_with_retries(&self, operation: &HexBytes) {
         while self.handler.submit(operation.clone()).await.is_err_and(|error| error.retryable) {
             tokio::time::sleep(WILL_PAUSE).await;
         }
     }
 
-    /// Waits for a call's result: a reply, or none for a notification. The call's own memory covers
-    /// a short reply, and a long one is charged, whether it is a result or an error.
+    /// Waits for a call to finish. Returns its reply, unless it is a notification, and the
+    /// subscription to start, if any.
+    ///
+    /// The memory reserved for the call covers a short reply. A long reply is charged separately,
+    /// whether it is a result or an error.
     async fn end(&self, call: Begun<'_>, caller: Caller<'_>) -> (Option<Reply>, Option<Start>) {
         let outcome = match call.work {
             Ok(work) => work.await,
@@ -532,8 +549,8 @@ pub(super) fn unknown_method(name: &str) -> RpcError {
     )
 }
 
-/// The error for a call that may have had its effect. Each call of the faucet is a new payment, so
-/// that alone must not be repeated.
+/// Returns the error for a call that may have taken effect. It is retryable for every method but
+/// the faucet, where each call makes a new payment.
 fn unknown_outcome(row: &MethodRow, text: String) -> RpcError {
     RpcError::new(ErrorKind::Timeout, text).retryable(row.name != CallFaucet::NAME)
 }
@@ -580,7 +597,7 @@ fn envelope(id: &str, outcome: Result<String, RpcError>) -> String {
     [r#"{"jsonrpc":"2.0","id":"#, id, ",\"", name, "\":", &value, "}"].concat()
 }
 
-/// A reply without held memory.
+/// Wraps a short text as a reply for which no memory is charged.
 fn short(text: String) -> Reply {
     Reply { text, charges: Vec::new() }
 }

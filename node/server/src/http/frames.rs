@@ -1,9 +1,9 @@
 //! Turns the bytes of a WebSocket into messages and back (RFC 6455, section 5).
 //!
-//! The library only parses and writes the headers. Its own reader reserves the announced length of
-//! a message without asking, and its buffers never shrink, so a stranger could take megabytes with
-//! each of 10,000 connections. Here a message is charged to its connection before it is stored, and
-//! an idle connection has no buffer.
+//! The WebSocket library is used only to parse and write frame headers. Its own reader allocates
+//! the announced length of a message unconditionally, and its buffers never shrink, so an attacker
+//! could tie up megabytes on each of 10,000 connections. Here a message is charged to its
+//! connection before it is stored, and an idle connection has no buffer.
 
 use smt_api::error::RpcError;
 use smt_api::memory::{Charge, Share};
@@ -32,10 +32,10 @@ pub(super) struct Decoder {
     memory: Share,
     bytes_max: usize,
     input: Vec<u8>,
-    /// Bytes of `input` that are decoded.
+    /// The number of bytes at the start of `input` that have been decoded.
     consumed: usize,
     frame: Option<Frame>,
-    /// The message that has begun, and the length of its frames so far.
+    /// The partly received message, and the total announced length of its frames so far.
     message: Option<(Message, usize)>,
 }
 
@@ -43,7 +43,7 @@ pub(super) struct Decoder {
 struct Frame {
     opcode: OpCode,
     is_final: bool,
-    /// Rotated so that it fits the next byte.
+    /// The frame's masking key, rotated so that its first byte applies to the next payload byte.
     mask: [u8; 4],
     missing: usize,
 }
@@ -58,7 +58,7 @@ impl Decoder {
         self.input.extend_from_slice(bytes);
     }
 
-    /// Bytes that the present frame still lacks.
+    /// Returns the number of payload bytes of the current frame that have not arrived yet.
     pub(super) fn missing(&self) -> usize {
         self.frame.as_ref().map_or(0, |frame| frame.missing)
     }
@@ -112,7 +112,7 @@ impl Decoder {
         Ok(None)
     }
 
-    /// The frame that has begun, or else the next one.
+    /// Returns the partly received frame if there is one, or else parses the next frame header.
     fn next_frame(&mut self) -> Result<Option<Frame>, CloseCode> {
         if self.frame.is_some() {
             return Ok(self.frame.take());
@@ -148,8 +148,8 @@ impl Decoder {
         Ok(Some(Frame { opcode, is_final, mask, missing }))
     }
 
-    /// Adds the length of a frame to the message. That takes no memory, because a header costs its
-    /// sender nothing.
+    /// Adds a frame's announced length to the message, and checks the size limit. No memory is
+    /// reserved yet, because sending a header costs an attacker nothing.
     fn announce(&mut self, more: usize) -> Result<(), CloseCode> {
         let (begun, length) = self.message.take().unzip();
         let length = length.unwrap_or(0).saturating_add(more);
@@ -162,7 +162,8 @@ impl Decoder {
         Ok(())
     }
 
-    /// Makes room for bytes of the message that have arrived.
+    /// Grows the message's buffer for `more` bytes that have arrived, and charges the memory. If
+    /// the client has no memory left, the message becomes an error and its bytes are discarded.
     fn reserve(&mut self, more: usize, is_final: bool) {
         let Some((Ok((bytes, charge)), length)) = &mut self.message else { return };
         let needed = bytes.len().saturating_add(more);
@@ -181,6 +182,8 @@ impl Decoder {
     }
 }
 
+/// Appends `part` to `to`, XORed with `mask`. Then rotates `mask`, so that it lines up with the
+/// next part of the same frame.
 fn unmask(part: &[u8], mask: &mut [u8; 4], to: &mut Vec<u8>) {
     let start = to.len();
     to.extend_from_slice(part);
@@ -192,7 +195,7 @@ fn unmask(part: &[u8], mask: &mut [u8; 4], to: &mut Vec<u8>) {
     mask.rotate_left(tail.len());
 }
 
-/// Appends a message of the server.
+/// Appends `payload` to `to` as one unmasked frame, as a server sends it.
 pub(super) fn encode(opcode: OpCode, payload: &[u8], to: &mut Vec<u8>) {
     let (header, length) = (FrameHeader { opcode, ..FrameHeader::default() }, payload.len() as u64);
     to.reserve(header.len(length).saturating_add(payload.len()));

@@ -1,5 +1,8 @@
-//! Issues challenges and verifies logins. Each call carries its own login, so the node keeps no
-//! sessions.
+//! Issues challenges and verifies logins. A *login* is a challenge and the endpoint's host name,
+//! signed with the client's key. Each call carries its own login, so the node keeps no sessions.
+//!
+//! A session would not survive a reconnect or a load balancer, would allow only one key per
+//! connection, and would need a bound on its memory.
 
 use smt_api::backend::Realm;
 use smt_api::error::{ErrorKind, RpcError};
@@ -15,11 +18,12 @@ use std::sync::LazyLock;
 const VALID_MS: u32 = 3_600_000;
 const VALID_US: u64 = VALID_MS as u64 * 1_000;
 
-/// How far the clock of another node behind the same name may be ahead.
+/// How far the clock of another node behind the same host name may be ahead of ours, in
+/// microseconds.
 const SKEW_US: u64 = 60_000_000;
 
-/// Whether recent logins have valid signatures, by the hash of their bytes. Verifying one takes
-/// longer than a cached read.
+/// A cache of whether recent logins have valid signatures, by the hash of their bytes. Verifying a
+/// signature takes longer than serving a cached read.
 static SIGNED: LazyLock<Cache<bool>> = LazyLock::new(|| Cache::new(16_384));
 
 pub(super) fn challenge(realm: &Realm) -> LoginChallenge {
@@ -28,8 +32,8 @@ pub(super) fn challenge(realm: &Realm) -> LoginChallenge {
     LoginChallenge { challenge: HexBytes(challenge.to_bytes()), valid_ms: VALID_MS }
 }
 
-/// The address of the key that has signed a login. `names`: the endpoint's configured hosts.
-/// `local`: the address that the client has reached.
+/// Verifies a login, and returns the address of the key that signed it. `names` are the endpoint's
+/// configured host names, and `local` is the IP address that the client connected to.
 pub(super) fn verify(
     text: &str,
     realm: &Realm,
@@ -49,19 +53,22 @@ pub(super) fn verify(
     }
     let host = String::from_utf8_lossy(&login.host);
     let is_named = names.iter().any(|name| name.eq_ignore_ascii_case(&host));
-    // An open network has nothing that a relayed login could reveal, so its endpoints need not know
-    // their public addresses.
+    // The login must name this endpoint's host. Otherwise a malicious endpoint could take a login
+    // that a client sent to it, and use it here. An open network skips this check, because all its
+    // data is public anyway. So its endpoints need not know their public addresses.
     if realm.is_closed && !is_named && !is_own(&host, local) {
         return Err(bad(format!(
             "the login was signed for the host {host:?}. If that is this endpoint, its operator \
              must add it to allowed_hosts"
         )));
     }
-    // A load balancer may pass the call to another node than the one that has issued the challenge.
+    // Accept another node's challenge under a configured host name, because a load balancer may
+    // send the challenge and the call to different nodes.
     if node != realm.node && !is_named {
         return Err(stale("was signed for another node"));
     }
-    if !(1..=VALID_US + SKEW_US).contains(&expires_us.saturating_sub(realm.time_us)) {
+    let remaining_us = expires_us.saturating_sub(realm.time_us);
+    if !(1..=VALID_US + SKEW_US).contains(&remaining_us) {
         return Err(stale("has expired, or lasts longer than a challenge"));
     }
     if !SIGNED.get(blake3::hash(&bytes).as_bytes(), || {
@@ -72,8 +79,9 @@ pub(super) fn verify(
     Ok(login.key.address())
 }
 
-/// Whether a client that dials `host` reaches this machine or its own. The `Host` header cannot
-/// tell, because a relay chooses it.
+/// Returns whether `host`, the name signed in a login, denotes this machine or the client's own
+/// machine. Comparing it with the `Host` header would be unsafe, because an attacker who reuses
+/// somebody's login can set that header to match.
 fn is_own(host: &str, local: IpAddr) -> bool {
     let ip = host.trim_matches(['[', ']']).parse::<IpAddr>().map(|ip| ip.to_canonical());
     host == "localhost"

@@ -1,11 +1,13 @@
-//! Decides which web pages may use the endpoint: those that it serves itself, and configured ones.
-//! On development networks also all that come from this machine.
+//! Decides which web pages may use the endpoint: pages that it serves itself, and pages of
+//! configured origins. On development networks, all pages served from this machine may use it too.
 //!
 //! A browser lets any page send requests to loopback. Two headers reveal such requests, because
-//! pages cannot choose them: `Origin` (in each cross-origin POST and each WebSocket), and `Host`
-//! (it has the attacker's host name if that was re-bound to a local address). Pages of configured
-//! origins may call the endpoint and read the answers (CORS). They cannot use `admin_*` methods,
-//! because the token's header is not allowed.
+//! pages cannot choose them. `Origin` is sent with each cross-origin POST and each WebSocket.
+//! `Host` contains the attacker's host name if that name was re-bound to a local address (DNS
+//! rebinding).
+//!
+//! Pages of configured origins may call the endpoint and read the answers (CORS). They cannot use
+//! `admin_*` methods, because the header that carries the token is not allowed.
 
 use axum::http::{HeaderMap, HeaderValue, header};
 use std::net::IpAddr;
@@ -14,16 +16,18 @@ use smt_api::config::RpcConfig;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_base::host::without_port;
 
-/// The answer to a browser that asks what a page may request.
+/// The headers of the response to a browser's CORS preflight request.
 pub(crate) const PREFLIGHT: [(header::HeaderName, HeaderValue); 3] = [
     (header::ACCESS_CONTROL_ALLOW_METHODS, HeaderValue::from_static("POST, GET")),
     (header::ACCESS_CONTROL_ALLOW_HEADERS, HeaderValue::from_static("content-type")),
-    // Seconds. Without this, browsers would ask before every call.
+    // Browsers may cache the response for this many seconds. Otherwise they would send a preflight
+    // request before every call.
     (header::ACCESS_CONTROL_MAX_AGE, HeaderValue::from_static("600")),
 ];
 
-/// What the origin `*` opens to all pages. A visitor's browser may reach paths that a proxy hides
-/// from the world, such as `/metrics`.
+/// The paths that any web page may call if `allowed_origins` contains `*`. Other paths, such as
+/// `/metrics`, stay closed. A proxy may hide them from the internet, but a page could still reach
+/// them through the browser of a visitor in the local network.
 const PUBLIC_PATHS: [&str; 3] = ["/", "/ws", "/openrpc.json"];
 
 /// Checks `Host` and `Origin`. Returns the origin if a web page calls.
@@ -79,13 +83,14 @@ pub fn check(
     Ok(headers.get(header::ORIGIN).cloned())
 }
 
-/// Host and port of an origin, as the page's server has them in `Host`.
+/// Returns the host and port of an origin, in the form that the `Host` header uses.
 fn place(origin: &str) -> Option<&str> {
     origin.strip_prefix("http://").or_else(|| origin.strip_prefix("https://"))
 }
 
-/// Whether a page comes from this machine. Browsers resolve every name below `localhost` to
-/// loopback (RFC 6761), and `object dev` gives one to each object.
+/// Whether a page comes from this machine. Names that end in `.localhost` count too, because
+/// browsers resolve them to loopback (RFC 6761). The command `object dev` gives each object such a
+/// name.
 fn is_local(origin: &str) -> bool {
     let name = place(origin).map(|place| without_port(place).to_ascii_lowercase());
     name.is_some_and(|name| {
@@ -93,7 +98,8 @@ fn is_local(origin: &str) -> bool {
     })
 }
 
-/// IP addresses are always accepted, since they cannot be re-bound. Names must be known.
+/// Whether the endpoint serves requests for `host`. IP addresses are always accepted, because DNS
+/// rebinding cannot affect them. A name must be `localhost` or in `allowed`.
 fn host_allowed(host: &str, allowed: &[String]) -> bool {
     let name = without_port(host);
     let bare = name.strip_prefix('[').and_then(|inner| inner.strip_suffix(']')).unwrap_or(name);

@@ -11,8 +11,8 @@ use smt_types::Digest;
 use std::io::Read as _;
 use std::sync::OnceLock;
 
-/// The page runs what comes from its own server and nothing else, but may call any endpoint. The
-/// light client needs WebAssembly.
+/// The explorer's content security policy. The page may run only code from its own server, but may
+/// call any endpoint. WebAssembly is allowed because the light client needs it.
 const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; \
                       font-src data:; img-src data:; connect-src 'self' http: https: ws: wss:; \
                       base-uri 'none'; form-action 'none'";
@@ -23,12 +23,12 @@ pub const INDEX: &str = "index.html";
 /// A file of the explorer.
 #[derive(Debug)]
 pub struct File {
-    /// Its name. There are no folders.
+    /// The file name, without any folder.
     pub name: &'static str,
     /// Its content.
     pub bytes: &'static [u8],
     kind: &'static str,
-    /// Its ETag and its compressed content, from the first request on.
+    /// The file's ETag and gzipped content, computed on the first request.
     prepared: OnceLock<(String, Vec<u8>)>,
 }
 
@@ -53,9 +53,12 @@ pub static FILES: [File; 6] = [
     embed!("smt-client.js", "text/javascript", "../../sdk/typescript/dist/smt-client.js"),
 ];
 
-/// The page for another server than a node: with its policy, its endpoint, and the genesis hash
-/// that it verifies against. A node must not name that hash, because it is the one that is checked.
-/// With `object`, the page is the workbench of `object dev`.
+/// Returns the explorer's page for hosting on a server other than a node.
+///
+/// Meta tags carry the security policy, the endpoint to call, and the genesis hash to verify
+/// against. The page that a node serves itself has no such hash: the page uses the hash to check
+/// the node, so it must come from elsewhere. If `object` is given, the page shows the workbench of
+/// the command `object dev` for that object.
 #[must_use]
 pub fn standalone_page(
     endpoint: Option<&str>,
@@ -76,7 +79,8 @@ pub fn standalone_page(
     page.replacen("<title>", &(tags + "<title>"), 1)
 }
 
-/// The file at a path, if there is one. A browser that has it already gets only its name.
+/// Returns the response for the file at `path`, or `None` if there is no such file. A browser that
+/// has the current version cached gets `304 Not Modified`.
 pub fn file(path: &str, request: &HeaderMap) -> Option<Response<Body>> {
     let file =
         find(if matches!(path, "/" | "/object.html") { INDEX } else { path.strip_prefix('/')? })?;
@@ -86,11 +90,12 @@ pub fn file(path: &str, request: &HeaderMap) -> Option<Response<Body>> {
         .header(header::ETAG, format!("W/{tag}"))
         .header(header::VARY, "accept-encoding")
         .header(header::CONTENT_TYPE, file.kind)
-        // Only a header can have this directive.
+        // `frame-ancestors` works only in a header, not in a meta tag, so it is not part of
+        // `POLICY`.
         .header(header::CONTENT_SECURITY_POLICY, format!("{POLICY}; frame-ancestors 'none'"))
         .header(header::X_CONTENT_TYPE_OPTIONS, "nosniff")
         .header(header::REFERRER_POLICY, "no-referrer")
-        // A new version of the node has a new page, so browsers ask each time.
+        // Upgrading the node changes the page, so browsers must revalidate it each time.
         .header(header::CACHE_CONTROL, "no-cache");
     let mut bytes = file.bytes;
     if request
@@ -118,9 +123,9 @@ fn prepare(bytes: &[u8]) -> (String, Vec<u8>) {
     (format!("\"{}\"", blake3::hash(bytes).to_hex()), compressed)
 }
 
-/// Whether `fetch` of Node.js asks for gzip without its caller's knowledge. It decompresses the
-/// body but keeps `Content-Encoding` and `Content-Length`, so a proxy that passes its response on
-/// would send a file that no browser can read.
+/// Whether the request comes from Node.js's `fetch`, which asks for gzip without its caller's
+/// knowledge. That `fetch` decompresses the body but keeps `Content-Encoding` and `Content-Length`,
+/// so a proxy that passes its response on would send a file that no browser can read.
 fn is_plain_node_fetch(request: &HeaderMap) -> bool {
     let has =
         |name: header::HeaderName, value: &str| request.get(name).is_some_and(|sent| sent == value);

@@ -8,7 +8,7 @@ use std::net::IpAddr;
 /// The header in which a proxy names its client.
 const FORWARDED_FOR: &str = "x-forwarded-for";
 
-/// The addresses and networks of a setting.
+/// A list of IP addresses and networks from a setting.
 #[derive(Debug)]
 pub(crate) struct Networks(Vec<IpNet>);
 
@@ -18,16 +18,18 @@ impl Networks {
         Networks(texts.iter().filter_map(|text| network(text)).collect())
     }
 
-    /// Whether `ip` is in one of them.
+    /// Whether `ip` is in one of the networks.
     pub(crate) fn has(&self, ip: IpAddr) -> bool {
         let ip = ip.to_canonical();
         self.0.iter().any(|network| network.contains(&ip))
     }
 }
 
-/// The client of a request from a proxy. Each proxy appends the address of its caller, so the last
-/// address that is no proxy is the client's. The client may have invented everything before it.
-/// Without the header, the caller is itself the client.
+/// Returns the client's address for a request that came from a proxy.
+///
+/// Each proxy appends the address of its caller to `X-Forwarded-For`, so the last address that is
+/// not a proxy is the client's. The client may have forged everything before it. Without the
+/// header, the caller itself is the client.
 ///
 /// Returns `None` if the proxy has forwarded the request, but does not name its client.
 pub(crate) fn client(proxies: &Networks, caller: IpAddr, headers: &HeaderMap) -> Option<IpAddr> {
@@ -44,7 +46,8 @@ pub(crate) fn client(proxies: &Networks, caller: IpAddr, headers: &HeaderMap) ->
         .flat_map(|line| line.split(','))
         .rev()
         .map(|text| text.trim().parse::<IpAddr>());
-    // Stop at an unreadable address: earlier ones may be invented.
+    // Search from the end, and stop at an address that cannot be parsed, because the client may
+    // have forged the addresses before it.
     named.map_while(Result::ok).map(|ip| ip.to_canonical()).find(|ip| !proxies.has(*ip))
 }
 

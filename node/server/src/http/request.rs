@@ -23,11 +23,11 @@ pub(crate) fn string(field: Option<&RawValue>) -> Option<String> {
     serde_json::from_str(field.filter(|field| field.get().starts_with('"'))?.get()).ok()
 }
 
-/// A request's body. Items that are no objects are `None`.
+/// A request's body: one call or a batch. An item that is not a JSON object is `None`.
 pub(crate) enum Request<'a> {
     One(Option<Call<'a>>),
     Many {
-        /// The first calls.
+        /// The calls of the batch, up to the limit. Further calls are only counted.
         calls: Vec<Option<Call<'a>>>,
         /// Number of calls in the batch.
         count: usize,
@@ -39,7 +39,8 @@ pub(crate) enum Request<'a> {
 /// # Errors
 /// The body is no JSON.
 pub(crate) fn parse(body: &[u8], calls_max: usize) -> Result<Request<'_>, serde_json::Error> {
-    // A body may come from a file, as with `curl -d @FILE`.
+    // Skip a byte order mark. The body may have one if it comes from a file, as with
+    // `curl -d @FILE`.
     let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body);
     let mut reader = serde_json::Deserializer::from_slice(body);
     let request = RequestSeed(calls_max).deserialize(&mut reader)?;
@@ -47,7 +48,8 @@ pub(crate) fn parse(body: &[u8], calls_max: usize) -> Result<Request<'_>, serde_
     Ok(request)
 }
 
-/// Reads other values to their end, so that malformed JSON is always an error.
+/// Implements the visitor methods for JSON scalars, each returning `$value`. Accepting them lets
+/// the parser read on to the end, so that malformed JSON is always reported as such.
 macro_rules! scalars {
     ($value:expr) => {
         fn visit_bool<E>(self, _: bool) -> Result<Self::Value, E> {

@@ -1,7 +1,8 @@
-//! The HTTP server: accepting connections, their limits, routes.
+//! The HTTP server: accepts connections, enforces their limits, and routes requests.
 //!
-//! It uses hyper directly; axum supplies the body types. Connection limit, header timeout and
-//! graceful shutdown need our own accept loop, and `axum::serve` offers none of them.
+//! A *place* is one of the connection slots that a client's address may use. The server uses hyper
+//! directly, and axum only for the body types. The connection limit, the header timeout and
+//! graceful shutdown need our own accept loop, because `axum::serve` offers none of them.
 
 use super::dispatch::{Caller, Dispatcher, body_too_large, failure};
 use super::proxies::{self, Networks};
@@ -37,10 +38,11 @@ use tokio::task::AbortHandle;
 use tokio_tungstenite::tungstenite::handshake::server::create_response_with_body;
 use tokio_util::sync::CancellationToken;
 
-/// Number of connections beyond the limits that still get an answer: the health checks, or an error
-/// with the limit. The newest replaces the oldest.
+/// The maximum number of excess connections, which are those beyond the connection limits. Each
+/// gets one response: a health check, or an error that names the limit. At this maximum, a new
+/// excess connection replaces the oldest.
 const LATE_MAX: usize = 32;
-/// Time limit for such a connection.
+/// The time limit for a connection that is beyond the limits.
 const LATE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Content type of `/metrics`.
 const METRICS_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
@@ -48,13 +50,13 @@ const METRICS_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset
 /// Cost of a request to `/metrics`, in units of the rate limit.
 const SCRAPE_COST: u32 = 5;
 
-/// Cost of a file of the page, in units of the rate limit.
+/// The cost of requesting one of the explorer's files, in units of the rate limit.
 const PAGE_COST: u32 = 5;
-/// Maximum length of a request's head in bytes. Every connection may hold so much without being
-/// charged.
+/// The maximum length of a request's head, in bytes. Every connection may use this much memory
+/// without being charged.
 const HEAD_BYTES_MAX: usize = 16 << 10;
-/// A body up to this many times the limit is read and discarded, so that the client gets the error
-/// instead of a reset connection.
+/// An oversized body is still read and discarded, up to this multiple of the size limit. That way
+/// the client receives the error instead of a connection reset.
 const DRAIN_FACTOR: usize = 16;
 
 /// Why an endpoint cannot open its port.
@@ -104,7 +106,7 @@ pub fn bind(addr: SocketAddr) -> Result<Listener, BindError> {
 }
 
 impl Listener {
-    /// Its address.
+    /// Returns the address that the listener is bound to.
     #[must_use]
     pub fn local_addr(&self) -> SocketAddr {
         self.addr
@@ -153,7 +155,7 @@ pub struct Server {
 }
 
 impl Server {
-    /// Its address.
+    /// Returns the address that the server listens on.
     #[must_use]
     pub fn local_addr(&self) -> SocketAddr {
         self.addr
@@ -189,19 +191,21 @@ struct Shared {
     abort: CancellationToken,
 }
 
-/// A connection. It counts as open for as long as this exists, including its WebSocket.
+/// A connection. It counts as open until this value is dropped, even after an upgrade to a
+/// WebSocket.
 struct Peer {
     shared: Arc<Shared>,
     /// The other end, which may be a proxy.
     client: Client,
     is_proxy: bool,
-    /// The address of this machine that it has reached.
+    /// The address of this machine that the client has connected to.
     local: IpAddr,
     /// The memory account of the connection alone.
     memory: Share,
     /// Cancelled when the connection has to make room for another client's.
     evicted: CancellationToken,
-    /// A proxy has no place of its own, because its clients are counted by request.
+    /// The connection's place. A proxy has none, because each of its requests takes a place of the
+    /// client behind it.
     _place: Option<Place>,
     _alive: mpsc::Sender<Infallible>,
 }
@@ -212,6 +216,7 @@ impl Drop for Peer {
     }
 }
 
+/// Accepts connections until the server stops, and spawns a task for each.
 async fn accept(
     listener: tokio::net::TcpListener,
     shared: Arc<Shared>,
@@ -242,7 +247,8 @@ async fn accept(
         let memory = Share::of(&clients.memory);
         let client =
             clients.client(ip, (ip.is_loopback() || shared.exempt.has(ip)) && !is_proxy, &memory);
-        // The time of a proxy's connection is charged by request, to the client that each names.
+        // A proxy's connection is not charged as a whole. Instead, each request is charged to the
+        // client that it names.
         let payer = if is_proxy { Payer::Node } else { client.paying(Budget::Connections) };
         match payer.run(|| shared.admit((!is_proxy).then_some(ip), &evicted)) {
             Ok(_place) => {
@@ -281,8 +287,8 @@ async fn accept(
 }
 
 impl Shared {
-    /// Admits a connection of a client, or of a proxy. If the endpoint is full, it closes one of
-    /// the network that has most.
+    /// Admits a connection from `client`, or from a proxy if that is `None`. If the endpoint is
+    /// full, tries to evict a connection of the network that has the most.
     fn admit(
         &self,
         client: Option<IpAddr>,
@@ -328,8 +334,8 @@ fn http(header_timeout_ms: u32) -> hyper::server::conn::http1::Builder {
 async fn answer_excess(stream: TcpStream, shared: Arc<Shared>, payer: Payer, error: RpcError) {
     let service = service_fn(|request: Request<Incoming>| {
         let mut response = match request.uri().path() {
-            "/livez" if reads(&request) => live(&shared),
-            "/readyz" if reads(&request) => ready(&shared),
+            "/livez" if is_get_or_head(&request) => live(&shared),
+            "/readyz" if is_get_or_head(&request) => ready(&shared),
             _ => error_response(StatusCode::SERVICE_UNAVAILABLE, &error),
         };
         response
@@ -338,7 +344,7 @@ async fn answer_excess(stream: TcpStream, shared: Arc<Shared>, payer: Payer, err
         async { Ok::<_, Infallible>(response) }
     });
     let connection = http(30_000).keep_alive(false).serve_connection(TokioIo::new(stream), service);
-    // It does not matter whether the client receives it.
+    // Ignore the result, because it does not matter whether the client receives the response.
     drop(tokio::time::timeout(LATE_TIMEOUT, payer.meter(pin!(connection))).await);
 }
 
@@ -371,14 +377,14 @@ async fn connection(stream: TcpStream, peer: Arc<Peer>, payer: Payer) {
     }
 }
 
-/// Finds the client of a request, and handles the request. One that a proxy has passed on counts as
-/// a connection of its client while it runs.
+/// Identifies the client of a request, and handles the request. While a request from a proxy runs,
+/// it counts as one connection of the client behind the proxy.
 async fn identify(request: Request<Incoming>, peer: &Arc<Peer>) -> Response<Body> {
     if !peer.is_proxy {
         return handle(request, peer, peer.client.clone(), None).await;
     }
-    // An unknown client counts as the proxy, but is never exempt, because the proxy may be in an
-    // exempt network.
+    // If the proxy does not name the client, charge the proxy's address. Never exempt such a
+    // request, because the proxy itself may be in an exempt network.
     let known = proxies::client(&peer.shared.proxies, peer.client.ip, request.headers());
     let (ip, is_free) =
         (known.unwrap_or(peer.client.ip), known.is_some_and(|ip| peer.shared.exempt.has(ip)));
@@ -394,6 +400,7 @@ async fn identify(request: Request<Incoming>, peer: &Arc<Peer>) -> Response<Body
     }
 }
 
+/// Checks the headers `Host` and `Origin`, routes the request, and adds the CORS headers.
 async fn handle(
     request: Request<Incoming>,
     peer: &Arc<Peer>,
@@ -430,7 +437,7 @@ async fn route(
 ) -> Response<Body> {
     let shared = &*peer.shared;
     let path = request.uri().path().to_owned();
-    let get = reads(&request);
+    let get = is_get_or_head(&request);
     match path.as_str() {
         "/" if request.method() == Method::POST => call(request, &client, peer).await,
         "/" | "/ws"
@@ -441,7 +448,7 @@ async fn route(
         }
         "/livez" if get => live(shared),
         "/readyz" if get => ready(shared),
-        "/metrics" if get => measured(&client, shared).await,
+        "/metrics" if get => serve_metrics(&client, shared).await,
         "/openrpc.json" if get => json_response(StatusCode::OK, openrpc::text()),
         _ if get && let Some(file) = pages::file(&path, request.headers()) => {
             match client.pay(PAGE_COST) {
@@ -466,7 +473,7 @@ async fn route(
 
 /// Whether a request is GET or HEAD. Both get the same response, and hyper leaves out the body for
 /// HEAD.
-fn reads(request: &Request<Incoming>) -> bool {
+fn is_get_or_head(request: &Request<Incoming>) -> bool {
     matches!(*request.method(), Method::GET | Method::HEAD)
 }
 
@@ -487,8 +494,9 @@ fn ready(shared: &Shared) -> Response<Body> {
     )
 }
 
-/// Handles `/metrics`. It costs the client something, because it needs the core's thread.
-async fn measured(client: &Client, shared: &Shared) -> Response<Body> {
+/// Serves `/metrics`. The client is charged, because collecting the values takes time on the core
+/// thread.
+async fn serve_metrics(client: &Client, shared: &Shared) -> Response<Body> {
     if let Err(error) = client.pay(SCRAPE_COST) {
         return error_response(StatusCode::TOO_MANY_REQUESTS, &error);
     }
@@ -506,7 +514,7 @@ async fn call(request: Request<Incoming>, client: &Client, peer: &Peer) -> Respo
         .admin
         .as_ref()
         .is_some_and(|admin| token(request.headers()).is_some_and(|t| admin.is_token(t)));
-    // The announced length, or the maximum.
+    // Reserve memory for the announced length, or for the maximum if none is announced.
     let length = request.body().size_hint().upper().and_then(|length| usize::try_from(length).ok());
     let expected = length.unwrap_or(usize::MAX).min(config.request_bytes_max);
     let mut charge = match client.memory.take(expected) {
@@ -537,7 +545,7 @@ async fn call(request: Request<Incoming>, client: &Client, peer: &Peer) -> Respo
     charge.shrink(body.len());
     let caller = Caller { client, subscriptions: None, wills: None, local: peer.local, admin };
     match shared.dispatcher.process(body, charge, caller).await.reply {
-        // Held until the last byte is sent.
+        // The body owns the reply, so its memory stays charged until the last byte is sent.
         Some(reply) => json_response(StatusCode::OK, Bytes::from_owner(reply)),
         None => {
             let mut response = Response::new(Body::empty());
@@ -559,7 +567,8 @@ async fn read_body(
     max: usize,
 ) -> Result<Vec<u8>, RpcError> {
     let mut chunks = Body::new(request.into_body()).into_data_stream();
-    // Reserve the announced length: a growing buffer takes twice its length.
+    // Allocate the announced length at once, because a growing buffer can take twice the memory of
+    // its content.
     let (mut body, mut length) = (Vec::with_capacity(expected.min(max)), 0usize);
     while let Some(chunk) = chunks.next().await {
         let chunk = chunk.map_err(|error| {
@@ -575,6 +584,7 @@ async fn read_body(
     if length > max { Err(body_too_large(length, max)) } else { Ok(body) }
 }
 
+/// Accepts an upgrade to a WebSocket, and spawns the task that serves it.
 fn upgrade(
     request: Request<Incoming>,
     peer: Arc<Peer>,

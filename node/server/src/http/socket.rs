@@ -1,9 +1,11 @@
 //! A WebSocket connection: concurrent calls, subscriptions, pings.
 //!
-//! One task reads the socket, runs the calls and writes all that is ready in one system call. So a
-//! call that need not wait costs one read and one write, and an event one write. If the client
-//! stops reading, its replies pile up until no more calls are read, its subscriptions overflow, and
-//! at last it is disconnected. Nothing else waits for it, and its client is charged for the memory.
+//! One task reads the socket, runs the calls, and writes everything that is ready in one system
+//! call. So a call that need not wait costs one read and one write, and an event costs one write.
+//!
+//! If the client stops reading, its replies pile up until the task stops reading calls. Then its
+//! subscriptions overflow, and finally it is disconnected. Nothing else waits for such a client,
+//! and it is charged for the memory.
 
 use super::dispatch::{Answer, Caller, Dispatcher};
 use super::frames::{self, CloseCode, Control, Data, Decoder, OpCode, Received};
@@ -28,20 +30,23 @@ use tokio_util::sync::CancellationToken;
 
 /// Time limit for the closing handshake.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
-/// Bytes that are read ahead of the present message, and collected for one write.
+/// The buffer size in bytes, both for reading ahead of the current message and for collecting
+/// output into one write.
 const BUFFER_BYTES: usize = 8 << 10;
 /// Most bytes of a long message that are read at once.
 const READ_BYTES_MAX: usize = 32 << 10;
-/// Rounds after which other connections get their turn. A round takes at most one request and one
-/// reply.
+/// The number of rounds after which a connection yields to other tasks. A round handles at most one
+/// request and one reply.
 const ROUNDS_MAX: usize = 64;
-/// With so many open calls on all WebSockets together, each connection is held to
+/// Once all WebSockets together have this many open calls, each connection is limited to
 /// [`CALLS_GUARANTEED`].
 const CALLS_SHARED: usize = 32_768;
 const CALLS_GUARANTEED: usize = 2;
 
 /// Serves a connection until it closes, is silent for too long, or one of the tokens is cancelled.
-/// Then submits its wills, and meanwhile still counts as a connection, which bounds them.
+///
+/// Then submits the connection's wills: the operations that the client deposited for this moment.
+/// The connection still counts as open meanwhile, which bounds the number of wills being submitted.
 pub(crate) async fn run(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     dispatcher: &Dispatcher,
@@ -78,8 +83,8 @@ pub(crate) async fn run(
     let code = stop.run_until_cancelled(evicted.run_until_cancelled(serve)).await.flatten();
     let closing =
         tokio::time::timeout(CLOSE_TIMEOUT, connection.close(code.unwrap_or(CloseCode::Away)));
-    // The client may be gone.
-    futures::future::join(dispatcher.execute(&wills, client), closing).await.1.ok();
+    // Ignore errors while closing, because the client may be gone.
+    futures::future::join(dispatcher.submit_wills(&wills, client), closing).await.1.ok();
 }
 
 struct Connection<'a, S> {
@@ -89,16 +94,16 @@ struct Connection<'a, S> {
     subscriptions: &'a Subscriptions,
     decoder: Decoder,
     calls: FuturesUnordered<BoxFuture<'a, Answer>>,
-    /// Calls that have ended and wait for room in `output`.
+    /// The answers of finished calls that are waiting for room in `output`.
     answers: VecDeque<Answer>,
     output: Output,
-    /// The payload of the newest ping that is not answered.
+    /// The payload of the client's newest ping, if we have not answered it yet.
     pong: Option<Vec<u8>>,
     pings: Interval,
     last_message: Instant,
 }
 
-/// Frames that the socket has not taken yet.
+/// Encoded frames that have not been written to the socket yet.
 #[derive(Default)]
 struct Output {
     bytes: Vec<u8>,
@@ -128,11 +133,14 @@ impl<S> Connection<'_, S> {
 }
 
 impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
-    /// Does all that can be done now. Ready with the close code.
+    /// Makes all the progress that is possible now. Returns `Ready` with the close code when the
+    /// connection must end.
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<CloseCode> {
         self.turn(context).err().map_or(Poll::Pending, Poll::Ready)
     }
 
+    /// Sends due pings, reads requests, polls the running calls and writes the output, until
+    /// nothing makes progress. Returns the close code as an error if the connection must end.
     fn turn(&mut self, context: &mut Context<'_>) -> Result<(), CloseCode> {
         self.subscriptions.register(context.waker());
         while self.pings.poll_tick(context).is_ready() {
@@ -141,7 +149,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
             {
                 return Err(CloseCode::Policy);
             }
-            // Also behind a full output: a watcher on a slow link sends nothing but pongs.
+            // Queue the ping even if the output is full. A client that only subscribes sends
+            // nothing but pongs. On a slow link its output may always be full, and without pings it
+            // would be disconnected as silent.
             self.output.control(Control::Ping, &[]);
         }
         for round in (0..ROUNDS_MAX).rev() {
@@ -161,7 +171,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
                 context.waker().wake_by_ref();
             }
         }
-        // A full output has just been tried.
+        // Flush the remaining output. If the output is full, the loop above has just tried to write
+        // it.
         if self.output.has_room()
             && let Poll::Ready(written) = self.poll_write(context)
         {
@@ -170,14 +181,16 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
         Ok(())
     }
 
-    /// While too many calls are open, the socket is not read. That slows the client down.
+    /// Whether the socket may be read. Reading pauses while too many calls are open, which slows
+    /// the client down.
     fn may_read(&self) -> bool {
         let (own, all) = (self.open_calls(), self.dispatcher.socket_calls.load(Ordering::Relaxed));
         own < self.dispatcher.config.socket_calls_max
             && (own < CALLS_GUARANTEED || all < CALLS_SHARED)
     }
 
-    /// Takes one message, or else reads once. Returns whether there was anything.
+    /// Handles one decoded message, or reads from the socket once if no message is complete.
+    /// Returns whether it made progress.
     fn read(&mut self, context: &mut Context<'_>) -> Result<bool, CloseCode> {
         let Some(received) = self.decoder.decode()? else {
             let mut room = [MaybeUninit::uninit(); READ_BYTES_MAX];
@@ -192,7 +205,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
             }
             return Ok(true);
         };
-        // Pongs must not keep an unfinished message in memory for ever.
+        // A pong in the middle of a message does not count as activity. Otherwise pongs could keep
+        // an unfinished message in memory forever.
         if !self.decoder.is_within_message() {
             self.last_message = Instant::now();
         }
@@ -212,8 +226,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
         Ok(true)
     }
 
-    /// Moves one of each to the output, so that none starves the others: a pong, a reply, an event
-    /// or a change of answers. Returns whether more may wait.
+    /// Moves at most one item of each kind to the output, so that no kind starves the others: a
+    /// pong, a reply, and either an event or a group of changed getter answers. Returns whether
+    /// more may be waiting.
     fn fill(&mut self) -> bool {
         if !self.output.has_room() {
             return false;
@@ -233,7 +248,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
     /// Moves the oldest reply to the output. Returns whether there was one.
     fn reply(&mut self) -> bool {
         if !self.may_read() {
-            // The client is not silent if nobody listens.
+            // While we are not reading the socket, the client must not time out as silent.
             self.last_message = Instant::now();
         }
         let Some(Answer { reply, starts }) = self.answers.pop_front() else {

@@ -26,7 +26,8 @@ impl<T> StallLimit<T> {
         StallLimit { inner, limit, stalled: None }
     }
 
-    /// Passes the result on. Starts or checks the timer of a pending write.
+    /// Returns `progress` unchanged, unless writes have been pending for longer than the limit. The
+    /// first pending write starts the timer, and any completed write clears it.
     fn watch<R>(
         &mut self,
         context: &mut Context<'_>,

@@ -1,4 +1,7 @@
-//! The subscriptions of a connection.
+//! The subscriptions of one WebSocket connection, and the encoding of their messages.
+//!
+//! A subscription delivers either events, or the changing *answer* of a watched getter. Answers
+//! that change together are sent as one group of messages.
 
 use super::frames::Data;
 use crate::lock;
@@ -14,14 +17,14 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
 use std::task::{Wake, Waker};
 
-/// A lone answer up to this length is always sent, because the memory that a subscription is
-/// charged for covers one. Bytes.
+/// The length in bytes up to which a single answer is sent without a memory charge. The memory
+/// charged for the subscription itself covers one such answer.
 const SHORT: usize = 1 << 10;
 
-/// The memory of an idle subscription, about.
+/// The approximate memory of an idle subscription, in bytes.
 const SUBSCRIPTION_BYTES: usize = 2 << 10;
 
-/// A subscription to start after the reply with its id.
+/// A subscription that starts once the reply that announces its id has been written.
 #[derive(Debug)]
 pub(crate) struct Start {
     pub(crate) id: u64,
@@ -41,13 +44,13 @@ pub(super) struct Outgoing {
 struct Active {
     start: Start,
     waker: Waker,
-    /// The number of the last answer that was sent.
+    /// The version number of the last answer that was sent.
     sent: Option<u64>,
 }
 
 impl Active {
-    /// The message for a delivery, or why the subscription ends. `has_more`: another message of the
-    /// same change follows.
+    /// Encodes a delivery as a message, or returns the reason why the subscription ends. `has_more`
+    /// tells the client that another message of the same group follows.
     fn encode(
         &mut self,
         delivery: Delivery,
@@ -71,6 +74,9 @@ impl Active {
         }
     }
 
+    /// Encodes a getter's answer. A client that wants patches gets a binary frame, which has only
+    /// the difference from its previous answer if such a patch exists. Other clients, and all
+    /// errors, get a JSON notification.
     fn answer(&mut self, ordinal: u64, version: &Version, has_more: bool) -> Outgoing {
         let previous = self.sent.replace(version.number);
         let (answer, error) = match &version.outcome {
@@ -104,15 +110,16 @@ impl Active {
     }
 }
 
-/// The subscriptions that may have something to send, each at most once. Idle ones cost the
-/// connection's task nothing.
+/// The *ready list*: the ids of the subscriptions that may have something to send, each listed at
+/// most once. The connection's task checks only these, so idle subscriptions cost it nothing.
 #[derive(Debug, Default)]
 struct Ready {
     ids: Mutex<VecDeque<u64>>,
     task: AtomicWaker,
 }
 
-/// Lists one subscription as ready.
+/// The waker of one subscription. It adds the subscription's id to the ready list and wakes the
+/// connection's task.
 struct Signal(Arc<Ready>, u64);
 
 impl Wake for Signal {
@@ -133,7 +140,8 @@ pub(crate) struct Subscriptions {
 #[derive(Debug, Default)]
 struct Table {
     issued: u64,
-    /// Each with its memory. It is `None` until the reply with its id is written.
+    /// The subscriptions by id, each with its memory charge. A subscription is `None` until the
+    /// reply that announces its id has been written.
     active: BTreeMap<u64, (Option<Active>, Charge)>,
 }
 
@@ -185,7 +193,8 @@ impl Subscriptions {
         self.ready.task.register(task);
     }
 
-    /// The next event, or all answers that wait. Subscriptions take turns.
+    /// Returns the next messages to send: one event, or all waiting answers as a group. Ready
+    /// subscriptions are served round-robin.
     pub(super) fn take(&self, memory: &Share) -> Vec<Outgoing> {
         let (together, mut table, mut taken) = (self.outlet.lock(), lock(&self.table), Vec::new());
         while taken.is_empty() {

@@ -1,8 +1,10 @@
-//! The threads for clients: a separate runtime with a lower priority than the rest of the process.
+//! The threads that serve clients: a separate runtime with a lower priority than the rest of the
+//! process.
 //!
-//! A runtime polls for new messages once in 61 tasks. In a shared runtime, an overloaded replica
-//! that refuses calls of a thousand payments would receive its peers' messages seconds late. Then
-//! nothing would be certified, and the overload would never end.
+//! A busy tokio runtime polls its sockets only once every 61 tasks. If clients and peers shared a
+//! runtime, an overloaded replica that is busy refusing calls of a thousand payments each would
+//! receive its peers' messages seconds late. Then nothing would be certified, and the overload
+//! would never end.
 
 use crate::lock;
 use smt_base::process::{half_of_cores, lower_priority};
@@ -11,11 +13,11 @@ use std::sync::Mutex;
 use std::time::Duration;
 use tokio::runtime::{Builder, Handle, Runtime};
 
-/// How long reads may take at the end.
+/// How long the shutdown waits for store reads that are still running.
 const LAST_READS: Duration = Duration::from_secs(1);
 
-/// Most threads beside the workers. A long read of the store hands its worker's other tasks to such
-/// a thread, and they wait if none is free.
+/// The maximum number of blocking threads besides the workers. During a long read of the store, a
+/// worker hands its other tasks to such a thread. If none is free, those tasks wait.
 const READERS_MAX: usize = 8;
 
 /// One runtime for all endpoints of the process. It starts with the first one and ends with the
@@ -42,8 +44,8 @@ pub(crate) fn handle() -> io::Result<Handle> {
     Ok(runtime.insert(new).handle().clone())
 }
 
-/// Ends the threads, before the process ends. Otherwise RocksDB may be taken apart while a
-/// subscription reads from it.
+/// Shuts the runtime down. Call it before the process exits, or RocksDB may be destroyed while a
+/// subscription is still reading from it.
 pub fn end() {
     if let Some(runtime) = lock(&RUNTIME).take() {
         runtime.shutdown_timeout(LAST_READS);

@@ -1,4 +1,5 @@
-//! Wills: signed operations that the node submits when their connection ends. The term is MQTT's.
+//! Wills: signed operations that a client deposits on its WebSocket, and that the node submits when
+//! that connection ends. The term comes from MQTT.
 
 use crate::lock;
 use smt_api::backend::Realm;
@@ -11,7 +12,7 @@ use smt_types::SignedOperation;
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 
-/// The memory of a will beside its operation, about.
+/// The approximate memory of a will besides its operation, in bytes.
 const ENTRY_BYTES: usize = 256;
 
 /// The wills of a connection, by name.
@@ -19,7 +20,8 @@ const ENTRY_BYTES: usize = 256;
 pub(crate) struct Wills(Mutex<BTreeMap<String, (HexBytes, Charge)>>);
 
 impl Wills {
-    /// Deposits, replaces or withdraws a will. After an error, the old one stays.
+    /// Deposits or replaces a will, or withdraws it if `will` has no operation. On an error, the
+    /// previous will of that name stays.
     pub(super) fn set(
         &self,
         will: Will,
@@ -41,19 +43,20 @@ impl Wills {
         Ok(WillCount { wills: u32::try_from(wills.len()).unwrap_or(u32::MAX) })
     }
 
-    /// Removes all of them.
+    /// Removes and returns all wills, each with its memory charge.
     pub(super) fn take(&self) -> Vec<(HexBytes, Charge)> {
         std::mem::take(&mut *lock(&self.0)).into_values().collect()
     }
 }
 
-/// Refuses now what could not run, because nobody will be there to get the error later.
+/// Rejects a will that could never run. This is checked at deposit time, because the client will be
+/// gone when the will is submitted.
 fn check(
     SignedOperation { operation, signature }: &SignedOperation,
     realm: &Realm,
 ) -> Result<(), RpcError> {
-    // Another shard's time may be ahead by any amount, so only a will for this shard is known to
-    // expire too late.
+    // An expiry that is too far in the future can be detected only if the object is in this shard.
+    // We do not know the time of another shard, which may be ahead of ours by any amount.
     let is_here = operation.object.shard(realm.shard.level()) == realm.shard;
     let time_us = if is_here { realm.shard_time_us } else { realm.time_us };
     let (kind, text) = if operation.network != realm.network {

@@ -1,8 +1,12 @@
-//! Recent answers of getters.
+//! A cache of recent answers of getters.
 //!
-//! Writes do not touch the cache. Instead, a reader checks in the journal of its own state that
-//! nothing has changed which the getter read. So it gets exactly the answer that running the getter
-//! would give.
+//! Writes never invalidate the cache. Instead, the code that looks an answer up passes in a
+//! *journal*, which lists the keys that recent log entries have changed. A cached answer is used
+//! only if none of the keys that its getter read has changed since the getter ran. So it is exactly
+//! the answer that running the getter again would give.
+//!
+//! The cache has a young and an old generation. New answers go into the young one. When that is
+//! full, it becomes the old generation, and the previous old generation is dropped.
 
 use super::Query;
 use crate::lock;
@@ -11,10 +15,10 @@ use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
-/// When the young generation has so many bytes, it replaces the old one.
+/// The size in bytes at which the young generation replaces the old one.
 const GENERATION_BYTES: usize = 8 << 20;
 
-/// The memory of an entry beside arguments, answer and keys, about.
+/// The approximate memory of an entry besides its arguments, answer and keys, in bytes.
 const ENTRY_BYTES: usize = 384;
 
 #[derive(Default)]
@@ -30,14 +34,14 @@ struct Generations {
 
 struct Entry {
     queried: Arc<Queried>,
-    /// The newest position of the log at which the answer is known to hold.
+    /// The newest position of the log at which the answer is known to be valid.
     position: AtomicU64,
     bytes: usize,
 }
 
 impl Cache {
-    /// The answer at the end of `journal`, if looking at `keys_max` changed keys is enough to know
-    /// it.
+    /// Returns the cached answer if it is still valid at the end of `journal`. Gives up if that
+    /// would mean checking more than `keys_max` changed keys.
     pub(crate) fn get(
         &self,
         query: &Query,
@@ -66,12 +70,12 @@ impl Cache {
         Some(entry.queried.clone())
     }
 
-    /// How often getters have run.
+    /// Returns the number of getter runs so far.
     pub(crate) fn runs(&self) -> usize {
         lock(&self.0).runs
     }
 
-    /// Remembers the answer of a run at a position of the log.
+    /// Caches the answer of a getter that ran at `position` of the log, and counts the run.
     pub(crate) fn insert(&self, query: Arc<Query>, position: u64, queried: Arc<Queried>) {
         let is_shared = query.caller.is_some() && !queried.has_read_caller;
         let query = if is_shared { Arc::new(query.anonymous()) } else { query };

@@ -1,5 +1,9 @@
-//! The subscriptions of one connection to the getters of one object. Their answers are sent
-//! together.
+//! Groups the subscriptions of one connection to the getters of one object, so that their answers
+//! are sent together and come from the same state.
+//!
+//! Each subscription is a *member* of its group. It gets its answers from a *watch*, which reruns
+//! the getter for all subscribers of the same query. An *ordinal* identifies a state by the last
+//! operation that has run.
 
 use super::Query;
 use super::wakeups::Probe;
@@ -21,10 +25,10 @@ pub(crate) struct Groups(Mutex<HashMap<(usize, Address), Arc<Group>>>);
 #[derive(Default)]
 pub(crate) struct Group {
     pub(crate) members: Mutex<Vec<Arc<Member>>>,
-    /// Signals that a member has an answer which its client lacks.
+    /// Notified when a member has an answer that has not been sent to its client.
     pub(crate) news: Notify,
-    /// Signals that a member's getter has run, even with the same answer, or that a member has
-    /// left.
+    /// Notified when a member's getter has run, even if its answer is unchanged, and when a member
+    /// leaves.
     pub(crate) ran: Notify,
     /// Cancelled when the last member has left.
     pub(crate) ended: CancellationToken,
@@ -35,40 +39,43 @@ pub(crate) struct Member {
     pub(crate) query: Arc<Query>,
     pub(crate) sink: EventSink,
     pub(crate) group: Arc<Group>,
-    pub(crate) state: Mutex<State>,
+    pub(crate) state: Mutex<MemberState>,
 }
 
 #[derive(Default)]
-pub(crate) struct State {
+pub(crate) struct MemberState {
     /// The newest run of the member's watch. `None` before the first, and after the member has
     /// left.
     pub(crate) run: Option<Arc<Run>>,
     /// The answer that was last handed to the connection.
     pub(crate) sent: Option<Arc<Version>>,
-    /// Pays for old answers, which stay in memory while the group waits for another member.
+    /// The memory charged for this member's outdated answers. The group sends its answers together,
+    /// so they stay in memory while it waits for another member's getter.
     pub(crate) charge: Option<Charge>,
 }
 
-/// A watch's answer in one state.
+/// The result of running a watched getter on the state at `ordinal`.
 pub(crate) struct Run {
     pub(crate) ordinal: u64,
     pub(crate) version: Arc<Version>,
-    /// Checks on the watch's wait for a change of what this run has read.
+    /// Tells whether any key that this run has read has changed since.
     pub(crate) probe: Probe,
 }
 
 impl Run {
-    /// Whether the answer is known to hold at an ordinal that is not before the run's.
+    /// Whether this run's answer is known to be still valid at `ordinal`, which must not be before
+    /// the run's own ordinal.
     pub(crate) async fn holds_at(&self, ordinal: u64) -> bool {
         self.ordinal == ordinal || self.probe.waits_at(position_of(ordinal).0).await
     }
 }
 
-/// Dropping it ends the subscription and leaves the group.
+/// A guard for a group's member. Dropping it ends the subscription and leaves the group.
 pub(crate) struct Membership<'a>(&'a Groups, pub(crate) Arc<Member>);
 
 impl Groups {
-    /// Calls `start` if the group is new, to start the task that sends its answers.
+    /// Adds a subscription to the group of its connection and object. If the group is new, calls
+    /// `start`, which must spawn the task that sends the group's answers.
     pub(crate) fn join(
         &self,
         query: Query,
@@ -93,7 +100,7 @@ impl Groups {
 }
 
 impl Member {
-    /// Takes a run of the member's watch.
+    /// Stores the newest run of the member's watch, and notifies the group's task.
     pub(crate) fn offer(&self, run: &Arc<Run>) {
         lock(&self.state).run = Some(run.clone());
         self.group.ran.notify_one();
@@ -102,7 +109,8 @@ impl Member {
         }
     }
 
-    /// Whether the client has another answer than this one, or none.
+    /// Whether `version` differs from the answer that was last sent to the client, or none was sent
+    /// yet.
     pub(crate) fn lacks(&self, version: &Version) -> bool {
         lock(&self.state).sent.as_ref().is_none_or(|sent| sent.number != version.number)
     }
@@ -111,9 +119,10 @@ impl Member {
 impl Drop for Membership<'_> {
     fn drop(&mut self) {
         let Member { query, sink, group, state } = &*self.1;
-        // The client must learn of the end before the other members go on without this one.
+        // End the subscription first, so that the client learns of the end before it gets further
+        // answers of the remaining members.
         sink.end(ErrorKind::Behind.word());
-        *lock(state) = State::default();
+        *lock(state) = MemberState::default();
         let (mut table, mut members) = (lock(&self.0.0), lock(&group.members));
         members.retain(|member| !Arc::ptr_eq(member, &self.1));
         group.ran.notify_one();

@@ -1,7 +1,12 @@
-//! Wakes those who wait for a change of certain keys of one shard.
+//! Wakes the tasks that wait for a change of certain keys in one shard.
 //!
-//! Single keys are indexed by themselves, and ranges by their object. So a write looks once at each
-//! waiter that has read one of its keys, or a range of the same object. Other waiters cost nothing.
+//! A *waiter* registers the keys and key ranges that a getter has read. A *feed* is the task that
+//! reports changes. It passes in the shard's *journal*, which lists the keys that recent log
+//! entries have changed.
+//!
+//! An index leads from a changed key to the waiters that may be affected: those that have read this
+//! key, and those that have read any range of the same object. Only these waiters are checked, each
+//! of them once. Other waiters cost nothing.
 
 use crate::lock;
 use smt_api::error::RpcError;
@@ -12,7 +17,8 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::sync::{Arc, Mutex};
 use tokio::sync::{Notify, oneshot};
 
-/// A position up to which the keys have not changed, or why changes can no longer be followed.
+/// What a woken waiter receives: a log position up to which its keys had not changed, or the reason
+/// why changes can no longer be followed.
 type Woken = Result<u64, RpcError>;
 
 #[derive(Clone, Default)]
@@ -20,10 +26,11 @@ pub(crate) struct Wakeups(Arc<Mutex<Table>>);
 
 #[derive(Default)]
 struct Table {
-    /// No waiter's keys have changed up to its end.
+    /// The newest journal from the feed. Up to its end, none of the current waiters' keys have
+    /// changed.
     journal: Journal,
     waiters: BTreeMap<u64, (ReadSet, oneshot::Sender<Woken>)>,
-    /// The hash of a key or an object, and a waiter.
+    /// Pairs of the hash of a key or object, and the id of a waiter that has read it.
     index: BTreeSet<(u64, u64)>,
     hasher: RandomState,
     issued: u64,
@@ -32,7 +39,7 @@ struct Table {
     advanced: Arc<Notify>,
 }
 
-/// Dropping it ends the wait.
+/// A registered wait for a change. Dropping it cancels the wait.
 pub(crate) struct Waiter {
     wakeups: Wakeups,
     id: u64,
@@ -40,13 +47,15 @@ pub(crate) struct Waiter {
     woken: oneshot::Receiver<Woken>,
 }
 
-/// Lets others check on a [`Waiter`].
+/// A handle with which other tasks can check whether a [`Waiter`] is still waiting.
 pub(crate) struct Probe(Wakeups, u64);
 
 fn object_of(key: &[u8]) -> &[u8] {
     key.get(..size_of::<Address>()).unwrap_or(key)
 }
 
+/// Returns the values under which a waiter for `reads` is indexed: each single key itself, and for
+/// each range the address of its object.
 fn anchors(reads: &ReadSet) -> impl Iterator<Item = &[u8]> {
     reads
         .ranges()
@@ -60,7 +69,7 @@ impl Table {
         for anchor in anchors(&reads) {
             self.index.remove(&(self.hasher.hash_one(anchor), id));
         }
-        // It may be gone.
+        // The waiter may have been dropped already.
         drop(waiter.send(woken));
     }
 
@@ -71,6 +80,7 @@ impl Table {
             .for_each(|(_, waiter)| drop(waiter.send(woken.clone())));
     }
 
+    /// Returns the ids of the waiters that have read any of `keys`.
     fn readers(&self, keys: &BTreeSet<&[u8]>) -> BTreeSet<u64> {
         let anchors: BTreeSet<&[u8]> = keys.iter().flat_map(|key| [*key, object_of(key)]).collect();
         let hashes = anchors.into_iter().map(|anchor| self.hasher.hash_one(anchor));
@@ -78,7 +88,8 @@ impl Table {
             .flat_map(|hash| self.index.range((hash, 0)..=(hash, u64::MAX)))
             .map(|(_, id)| *id)
             .collect();
-        // Strangers choose both sizes, so the smaller side is searched in the larger.
+        // Test whether the changed keys overlap a waiter's reads. Untrusted users can make either
+        // set large, so iterate over the smaller one and search in the larger.
         let has_read = |reads: &ReadSet| {
             if keys.len() < reads.ranges().len() {
                 return keys.iter().any(|key| reads.contains(key));
@@ -96,9 +107,10 @@ impl Table {
 }
 
 impl Wakeups {
-    /// Waits for a change of `reads` after the position `since`. Calls `start_feed` unless a feed
-    /// is running, which must then call [`Self::advance`] for as long as [`Self::wanted`] returns a
-    /// journal.
+    /// Registers a wait for a change of `reads` after the log position `since`.
+    ///
+    /// If no feed is running, this calls `start_feed`. The new feed must then call
+    /// [`Self::advance`] for as long as [`Self::wanted`] returns a journal.
     pub(crate) fn wait(&self, since: u64, reads: &ReadSet, start_feed: impl FnOnce()) -> Waiter {
         let (mut guard, (sender, woken)) = (lock(&self.0), oneshot::channel());
         let table = &mut *guard;
@@ -116,15 +128,16 @@ impl Wakeups {
         Waiter { wakeups: self.clone(), id, since, woken }
     }
 
-    /// The journal so far. `None` if nobody waits: then the feed must end.
+    /// Returns the journal known so far, for the feed to continue from. Returns `None` if nobody is
+    /// waiting, and the feed must then end.
     pub(crate) fn wanted(&self) -> Option<Journal> {
         let mut table = lock(&self.0);
         table.has_feed = !table.waiters.is_empty();
         table.has_feed.then(|| table.journal.clone())
     }
 
-    /// Wakes the waiters whose keys a newer journal lists. If it does not reach back far enough, as
-    /// after a state sync, wakes all.
+    /// Adopts a newer journal, and wakes the waiters whose keys it lists as changed. If the journal
+    /// does not reach back far enough, as after a state sync, all waiters are woken.
     pub(crate) fn advance(&self, journal: &Journal) {
         let mut table = lock(&self.0);
         let known = table.journal.end();
@@ -150,7 +163,8 @@ impl Wakeups {
 impl Waiter {
     /// Returns when the keys may have changed.
     pub(crate) async fn changed(&mut self) -> Woken {
-        // There is no sender if they had changed before the wait began.
+        // If the keys had already changed when the wait began, `wait` dropped the sender, so this
+        // returns at once.
         (&mut self.woken).await.unwrap_or(Ok(0)).map(|position| position.max(self.since))
     }
 
@@ -160,8 +174,8 @@ impl Waiter {
 }
 
 impl Probe {
-    /// Whether the waiter still waits once the feed has reached `position`. If so, its keys have
-    /// not changed up to there.
+    /// Waits until the feed has reached `position`, and returns whether the waiter is still
+    /// waiting. If it is, its keys have not changed up to that position.
     pub(crate) async fn waits_at(&self, position: u64) -> bool {
         loop {
             let advanced = match &*lock(&self.0.0) {

@@ -1,8 +1,11 @@
-//! The watchers of each getter and its arguments.
+//! Lets all subscribers (*watchers*) of the same getter and arguments share one [`Watch`], so that
+//! the getter runs once for all of them. The watch's memory and CPU time are charged to the oldest
+//! watcher that can afford them.
 //!
-//! They share one [`Watch`], whose memory and time are charged to the oldest of them that can
-//! afford it. Watchers with a login begin in the anonymous watch too, and are dismissed from it
-//! when the getter asks for its caller.
+//! A watcher that has logged in first joins the *anonymous* watch, which runs the getter without a
+//! caller. If the getter turns out to read its caller's address, its answer may differ between
+//! callers. Then the logged-in watchers are *dismissed*, and each moves to a watch for its own
+//! address.
 
 use super::Query;
 use super::groups::{Member, Run};
@@ -29,15 +32,15 @@ pub(crate) struct Watch {
 
 #[derive(Default)]
 struct Watchers {
-    /// Numbered in the order in which they have joined.
+    /// The watchers, numbered in the order in which they joined.
     members: BTreeMap<u64, (Arc<Member>, Payer)>,
-    /// Tells those with a login to move to a watch of their own.
+    /// For each watcher with a login, the channel that tells it to move to a watch of its own.
     logged_in: BTreeMap<u64, oneshot::Sender<()>>,
     issued: u64,
     payer: Option<(u64, Charge)>,
 }
 
-/// Dropping it leaves the watch.
+/// One subscriber's membership in a watch. Dropping it leaves the watch.
 pub(crate) struct Watcher<'a> {
     watches: &'a Watches,
     pub(crate) watch: Arc<Watch>,
@@ -45,7 +48,8 @@ pub(crate) struct Watcher<'a> {
 }
 
 impl Watches {
-    /// `dismissal`: for a watcher with a login who joins an anonymous watch.
+    /// Adds `member` to the watch of `query`, creating the watch if necessary. A watcher with a
+    /// login that joins an anonymous watch passes `dismissal`, which fires if it has to leave.
     pub(crate) fn join(
         &self,
         query: Query,
@@ -76,7 +80,8 @@ impl Watches {
 
 impl Watchers {
     fn charge(&mut self, bytes: usize) {
-        // What is given back may be gone a moment later.
+        // Shrink the existing charge if it is large enough. If it were released first, another task
+        // could take the memory before we reserve it again.
         if let Some((_, charge)) = self.payer.as_mut().filter(|(_, charge)| charge.bytes() >= bytes)
         {
             return charge.shrink(bytes);
@@ -95,8 +100,8 @@ impl Watch {
         lock(&self.watchers).issued
     }
 
-    /// Who pays for the next run of the getter: the oldest watcher that has not overdrawn its
-    /// budget, and does not share its limits with one that has been `refused`.
+    /// Chooses the payer for the next run of the getter: the oldest watcher that has not overdrawn
+    /// its budget, and does not share its limits with a payer in `refused`.
     pub(crate) fn payer(&self, refused: &[Payer]) -> Option<Payer> {
         let can_pay = |payer: &&Payer| {
             payer.overdraft().is_none()
@@ -105,13 +110,13 @@ impl Watch {
         lock(&self.watchers).members.values().map(|(_, payer)| payer).find(can_pay).cloned()
     }
 
-    /// Sets the memory that the watch takes. Watchers that cannot afford it in their turn lose
-    /// their subscription.
+    /// Charges `bytes` of memory for the watch to the oldest watcher that can afford it. Watchers
+    /// that are tried and cannot afford it lose their subscription.
     pub(crate) fn charge(&self, bytes: usize) {
         lock(&self.watchers).charge(bytes);
     }
 
-    /// Sends nothing more to the watchers that have a login, and tells them so.
+    /// Removes the watchers that have a login, and tells them to move to a watch of their own.
     pub(crate) fn dismiss_logged_in(&self) {
         let mut watchers = lock(&self.watchers);
         for (number, dismissal) in std::mem::take(&mut watchers.logged_in) {
@@ -121,14 +126,15 @@ impl Watch {
         }
     }
 
-    /// Offers a run to the watchers with numbers below `joined`.
+    /// Passes a run to the watchers whose numbers are below `joined`, that is, those that joined
+    /// before the run began.
     pub(crate) fn offer(&self, joined: u64, run: &Arc<Run>) {
         lock(&self.watchers).members.range(..joined).for_each(|(_, (member, _))| member.offer(run));
     }
 }
 
 impl Watcher<'_> {
-    /// Whether it has created the watch, and so has to start the task that runs the getter.
+    /// Whether this watcher created the watch, and so has to start the task that runs the getter.
     pub(crate) fn is_first(&self) -> bool {
         self.number == 0
     }
@@ -148,7 +154,8 @@ impl Drop for Watcher<'_> {
         }
         if watchers.members.is_empty() {
             self.watch.ended.cancel();
-            // A watch that has failed may have a successor already.
+            // Remove only this very watch, because a failed watch may already have been replaced by
+            // a new one.
             if table.get(&self.watch.query).is_some_and(|listed| Arc::ptr_eq(listed, &self.watch)) {
                 table.remove(&self.watch.query);
             }

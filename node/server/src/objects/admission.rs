@@ -1,13 +1,17 @@
-//! Passes clients' operations to the core, and tries those of guests first.
+//! Passes clients' operations to the core, and keeps guests from wasting a sponsor's gas.
 //!
-//! A sponsor pays for a guest's call even if it fails, and anybody can be a guest. So the gateway
-//! runs the call on a copy of its state, at the cost of the client's own CPU time, and admits it
-//! only if it succeeds there. The copy includes the writes of the calls that were admitted before
-//! and have not run yet. Otherwise many copies of a call that succeeds only once would all pass.
+//! A *guest* is a caller whose gas an object's *sponsor* pays although it is not one of the
+//! object's members. Anybody can be a guest, and the sponsor pays even if the call fails.
 //!
-//! A guest's call reaches the core without a trial only if the core holds it already, or can no
-//! longer accept it. All other refusals are made here, because their reason could pass before the
-//! core sees the call.
+//! So the gateway first runs a *trial* of a guest's call on a copy of its state, and charges the
+//! CPU time to the client. It *admits* the call only if the trial succeeds. The copy includes the
+//! writes of the calls that were admitted earlier and have not run yet. Otherwise many copies of a
+//! call that can succeed only once would all pass.
+//!
+//! A guest's call reaches the core without a trial only if the core already holds it, or can never
+//! accept it again. Any other invalid call is refused here. Leaving that to the core would be
+//! unsafe: the reason for the refusal could disappear before the core sees the call, which would
+//! then run without a trial.
 
 use super::errors::{Rejected, paused, retry_later};
 use super::usage::Usage;
@@ -26,30 +30,34 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-/// Longest pause between two looks of a call that waits for its turn.
+/// The longest pause before a waiting call is checked again.
 const PAUSE_MAX: Duration = Duration::from_millis(100);
 
-/// A trial sees the writes of so many of the newest admitted calls.
+/// The number of most recently admitted calls whose writes a trial sees.
 const WRITES_MAX: usize = 128;
 
-/// A call that its object would pay for as a guest's.
+/// A guest's call, for which the object's sponsor would pay.
 #[derive(Clone)]
 struct Guest {
     id: OperationId,
     operation: Operation,
-    /// The client that has submitted it, as [`Usage`] knows it.
+    /// The submitting client and the networks that contain it, by which [`Usage`] shares out the
+    /// sponsor's rate.
     parties: Vec<(Party, u32)>,
 }
 
 /// What a guest's call needs next.
 enum Step {
-    /// The calls before it in its lane have to run, or its object's upgrade has to end.
+    /// The call must wait until the earlier calls in its lane have run, or until its object's
+    /// upgrade has ended.
     Wait,
-    /// It has to be tried after the admitted calls of this sponsor.
+    /// The call needs a trial, on top of the writes of this sponsor's admitted calls.
     Try(Address),
-    /// It would succeed now, but not after the admitted calls. Only their real outcomes can decide.
+    /// The trial succeeds on the current state alone, but fails on top of the writes of the
+    /// admitted calls. Those calls may turn out differently when they really run, so this call is
+    /// tried again later.
     Yield,
-    /// It goes to the core, with a ticket if it has just been admitted.
+    /// The call goes to the core. It has a ticket if it has just been admitted.
     Submit(Option<Ticket>),
 }
 
@@ -63,8 +71,8 @@ struct Admitted {
 /// What the gateway knows about guests.
 #[derive(Default)]
 struct Guests {
-    /// The admitted calls of each sponsor, oldest first. They stay if their clients go. The core's
-    /// pool bounds their number.
+    /// The admitted calls of each sponsor, oldest first. A call stays here even if its client
+    /// disconnects. The core's mempool bounds their number.
     admitted: HashMap<Address, Vec<Admitted>>,
     usage: Usage,
 }
@@ -75,7 +83,7 @@ impl Guests {
     }
 }
 
-/// Keeps a call among the admitted ones until it is dropped.
+/// A guard that keeps a call in the list of admitted calls until it is dropped.
 struct Ticket {
     guests: Arc<Mutex<Guests>>,
     sponsor: Address,
@@ -93,7 +101,7 @@ impl Drop for Ticket {
     }
 }
 
-/// The way of operations into this replica.
+/// The entry point through which clients' operations reach this replica's core.
 #[derive(Clone)]
 pub(super) struct Admission {
     node: Node,
@@ -114,7 +122,8 @@ impl Admission {
             return Ok((done(handle.operate(signed).await)?, false));
         }
         let ticket = self.admit(&signed).await?;
-        // The ticket must last until the call has run, even if the client goes.
+        // Hold the ticket in a separate task, because it must last until the call has run, even if
+        // the client disconnects.
         let outcome = tokio::spawn(async move {
             let _ticket = ticket;
             handle.operate(signed).await
@@ -126,8 +135,8 @@ impl Admission {
     async fn admit(&self, signed: &SignedOperation) -> Result<Option<Ticket>, Rejected> {
         let operation = signed.operation.clone();
         let guest = Guest { id: operation.id(), operation, parties: context::payer().parties() };
-        // The trial runs in the caller's name, and its failure may tell what only that caller may
-        // know.
+        // Verify the signature before the trial. The trial runs in the caller's name, and its error
+        // could reveal something that only that caller may know.
         if !guest.operation.caller.verify(guest.id.0.as_bytes(), &signed.signature) {
             return Err(Rejected::Signature);
         }
@@ -144,8 +153,8 @@ impl Admission {
                 Step::Try(_) | Step::Yield => tokio::time::sleep(PAUSE_MAX).await,
                 Step::Wait => {
                     self.node.check_fresh()?;
-                    // Without the pause, each entry of the log would wake all calls that can never
-                    // run.
+                    // Back off before waiting for the next log entry. Otherwise every entry would
+                    // wake all waiting calls, including those that can never run.
                     tokio::time::sleep(began.elapsed().div_f64(8.0).min(PAUSE_MAX)).await;
                     objects.changed().await.map_err(|_| paused())?;
                 }
@@ -153,8 +162,8 @@ impl Admission {
         }
     }
 
-    /// What the object can spend on an operation, if its caller is a guest. The time is the one by
-    /// which the core judges.
+    /// Returns the funds that the object can spend on `operation`, or `None` unless the caller is a
+    /// guest. The funds are computed at the time that the core would use.
     fn guests_funds(&self, live: &LiveObjects, operation: &Operation) -> Option<Funds> {
         let agreed_us = self.node.handle.pulse().cut_us.max(live.time_us());
         let funds =
@@ -162,12 +171,17 @@ impl Admission {
         funds.filter(|funds| funds.role == Role::Guest)
     }
 
-    /// Decides on the newest state. All checks are repeated after the trial, because the same bytes
-    /// may have run meanwhile.
+    /// Decides the next step for a guest's call, based on the newest state. `tried` is the result
+    /// of its trial, if it has had one. If the trial has succeeded and all checks pass, the call is
+    /// admitted.
+    ///
+    /// The checks run both before and after the trial, because the same operation may have run in
+    /// the meantime.
     fn next_step(&self, guest: &Guest, tried: Option<Simulated>) -> Result<Step, Rejected> {
         let Guest { id, ref operation, ref parties } = *guest;
-        // The lock comes first, because a call leaves the table only after its effect is in the
-        // state.
+        // Lock the admitted calls before reading the state. A call leaves that list only after its
+        // effect is in the state. So in this order, every call is visible in the list, in the
+        // state, or in both.
         let mut guests = lock(&self.guests);
         let live = self.node.handle.live_objects()?;
         let found = live.lane(&operation.lane_id()).zip(self.guests_funds(&live, operation));
@@ -175,14 +189,18 @@ impl Admission {
             return Ok(Step::Submit(None));
         };
         let admitted = guests.admitted(&sponsor);
-        if admitted.iter().any(|call| call.id == id)
-            || operation.expires_us <= self.node.time_for_calls_us(&live)
-        {
+        let is_already_admitted = admitted.iter().any(|call| call.id == id);
+        let has_expired = operation.expires_us <= self.node.time_for_calls_us(&live);
+        if is_already_admitted || has_expired {
             return Ok(Step::Submit(None));
         }
         if operation.seq < lane.next {
-            // A lane outlasts all that have run in it. A call that outlasts the lane is none of
-            // them, and could run once that has ended.
+            // The seq is already used. This may be a resubmission of the call that used it, and
+            // then the core knows the outcome.
+            //
+            // A lane expires no earlier than any call that has run in it. So a call that expires
+            // later than its lane cannot be a resubmission. Refuse such a call here, because once
+            // the lane has expired, the core could run it without a trial.
             let used = Unordered::SeqUsed { got: operation.seq, next: lane.next };
             return if operation.expires_us <= lane.until_us {
                 Ok(Step::Submit(None))
@@ -218,8 +236,8 @@ impl Admission {
         Ok(Step::Submit(Some(Ticket { guests: self.guests.clone(), sponsor, id })))
     }
 
-    /// Runs a guest's call on a copy of the newest state. It also decides about the call, so that
-    /// the next trial on this thread sees it.
+    /// Runs the trial of a guest's call on a copy of the newest state. It also admits the call
+    /// before returning, so that the next trial on this thread sees its writes.
     fn try_call(&self, guest: &Guest, sponsor: &Address) -> Result<Step, Rejected> {
         let Operation { object, method, fuel, expires_us, caller, ref arguments, .. } =
             guest.operation;
@@ -232,7 +250,7 @@ impl Admission {
         if live.with_description(&object, |all| all.method(method).map(|it| it.kind))
             == Some(Some(MethodKind::Getter))
         {
-            // A getter nearly always succeeds, so its trial would protect nobody.
+            // A getter nearly always succeeds, so a trial would not protect the sponsor.
             let text = "an object does not pay when a guest calls a getter. Read it with \
                         `smt_readObject`, or pay with your own gas";
             return Err(RpcError::new(ErrorKind::NoGas, text).into());

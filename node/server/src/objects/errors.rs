@@ -7,8 +7,8 @@ use smt_ledger::objects::Queried;
 use smt_types::operation::{Cause, Failure};
 use smt_types::{Address, Seq};
 
-/// Shortest wait that a client is told for a rate. Rates recover only when the log's time moves, so
-/// it would ask again in vain.
+/// The shortest `retry_after_ms` for a rate that is used up. Rates recover only when the log's time
+/// advances, so an earlier retry would be in vain.
 const RETRY_MS_MIN: u64 = 100;
 
 /// The detail that marks the failure of a trial.
@@ -30,9 +30,13 @@ impl<E: Into<RpcError>> From<E> for Rejected {
 }
 
 impl Rejected {
-    /// Whether a confirmation has to come before this answer. An idle log's time stands still, and
-    /// only that time can make an expiry final. And a replica that is behind must not refuse for
-    /// good what the others would accept.
+    /// Whether the replica must confirm with a quorum that its state is current before it returns
+    /// this refusal. There are two reasons for that:
+    ///
+    /// - An operation has expired for good only once the log's time has passed its expiry. That
+    ///   time stands still while the log is idle, and the confirmation advances it.
+    /// - A replica that is behind must not refuse for good an operation that the others would
+    ///   accept.
     pub(super) fn needs_confirmation(&self) -> bool {
         match self {
             Rejected::Core(Unordered::Unpaid(unpaid)) => !unpaid.shortage.is_rate(),
@@ -58,13 +62,15 @@ pub(crate) fn is_unaccepted(error: &RpcError) -> bool {
         || error.details.contains_key(TRIED)
 }
 
-/// The error for an operation that has to wait for a rate.
+/// Returns the error for an operation that must wait `wait_us` microseconds, because a gas rate is
+/// used up.
 pub(super) fn retry_later(text: &str, wait_us: u64) -> RpcError {
     RpcError::new(ErrorKind::RateUsedUp, text)
         .with("retry_after_ms", wait_us.div_ceil(1_000).max(RETRY_MS_MIN))
 }
 
-/// The error for an operation that has not run in time.
+/// Returns the error for an operation that has not run by the deadline. `seq` is the operation's
+/// seq, and `next` is the next seq of its lane.
 pub(super) fn late(seq: Seq, next: Seq) -> RpcError {
     if next < seq {
         let text =
@@ -82,7 +88,8 @@ pub(super) fn paused() -> RpcError {
     )
 }
 
-/// A getter's answer or error, for the viewer.
+/// Returns a getter's answer, or converts its failure to an error. If the getter demands a login
+/// and there is no `viewer`, the error is `login_required`.
 pub(crate) fn answer_of(
     queried: &Queried,
     ordinal: u64,
@@ -96,7 +103,8 @@ pub(crate) fn answer_of(
     })
 }
 
-/// The error for an operation that has failed. It has used its seq.
+/// Returns the error for an operation that ran at `ordinal` and failed. Such an operation has used
+/// its seq.
 pub(super) fn failed(failure: &Failure, ordinal: u64) -> RpcError {
     of_failure(failure).with("ordinal", ordinal)
 }
@@ -104,7 +112,8 @@ pub(super) fn failed(failure: &Failure, ordinal: u64) -> RpcError {
 /// The error for a call that has failed, in the log or outside it.
 pub(super) fn of_failure(failure: &Failure) -> RpcError {
     let kind = match failure.cause {
-        // Only calls between programs meet an upgrade, and they see it as a refusal.
+        // Only a call from another program can hit an object that is being upgraded, and that
+        // program sees it as a refusal.
         Cause::Refused | Cause::Upgrading => ErrorKind::Refused,
         Cause::UnknownMethod => ErrorKind::NoSuchMethod,
         Cause::InvalidArguments => ErrorKind::InvalidArguments,

@@ -1,4 +1,7 @@
 //! Reads the operations of objects from the stored log.
+//!
+//! An entry of the log has a *position* and contains *items*, such as signed operations and
+//! scheduled calls. Each item has an *ordinal*, from which its entry's position can be derived.
 
 use super::errors::failed;
 use crate::node::store_error;
@@ -18,17 +21,18 @@ use smt_types::{Address, Epoch, Payer, PaymentId, SignedOperation};
 use std::ops::Range;
 use std::sync::Arc;
 
-/// Bytes of one page of operations or of a state, about.
+/// The approximate size of one page of operations or of state entries, in bytes.
 pub(super) const PAGE_BYTES: usize = 1 << 20;
 
-/// Bytes of the log that one call looks through, about. Strangers choose how long entries are.
+/// The approximate number of log bytes that one call scans. The limit is in bytes because untrusted
+/// users control the length of entries.
 const SCAN_BYTES: u64 = 4 << 20;
 
 /// The stored log.
 pub(super) struct Log {
     pub(super) handle: Arc<ReplicaHandle>,
     pub(super) hrp: Hrp,
-    /// The term that goes on after the newest cut.
+    /// The log's current term, to which the entries after the newest cut belong.
     pub(super) newest: Epoch,
 }
 
@@ -44,7 +48,8 @@ impl Log {
         Some((stored::entry(&self.reader(), position, term)?, cut.map(|(epoch, ..)| epoch)))
     }
 
-    /// The operation at an ordinal. With `object`, as that object has seen it, and only if it has.
+    /// Returns the operation at `ordinal`. If `object` is given, returns the operation from that
+    /// object's point of view, or `None` if it did not call that object.
     pub(super) fn operation_at(
         &self,
         ordinal: u64,
@@ -93,8 +98,8 @@ impl Log {
         Some(schema::Operations { operations, next: Decimal(next) })
     }
 
-    /// The last `limit` operations of an object among `ordinals`, newest first. It reads only
-    /// entries that have one.
+    /// Returns the last `limit` operations of an object among `ordinals`, newest first. It uses the
+    /// index to read only the entries that contain such an operation.
     pub(super) fn page_back(
         &self,
         object: Address,
@@ -102,10 +107,11 @@ impl Log {
         limit: usize,
     ) -> Result<schema::Operations, RpcError> {
         let (mut operations, mut bytes, mut scanned) = (Vec::new(), 0usize, 0u64);
-        // The newest entry may have nothing within the range, and one more tells whether the page
-        // is the last.
+        // Fetch two more positions than `limit`. The first extra one is needed because the newest
+        // entry's operations may all lie outside `ordinals`. The second tells whether another page
+        // follows.
         let positions = self.positions(object, &ordinals, limit.saturating_add(2))?;
-        // Older entries than one that is missing were deleted too.
+        // Stop at the first missing entry, because all older ones have been deleted too.
         for (entry, epoch) in positions.into_iter().map_while(|position| self.entry(position)) {
             let own =
                 self.items_of(object, &entry).filter(|(ordinal, _)| ordinals.contains(ordinal));
@@ -131,8 +137,8 @@ impl Log {
         Ok(schema::Operations { operations, next: Decimal(0) })
     }
 
-    /// The last `limit` entries that overlap `ordinals` and have an operation of an object, newest
-    /// first.
+    /// Returns the positions of the last `limit` entries that overlap `ordinals` and contain an
+    /// operation of `object`, newest first.
     pub(super) fn positions(
         &self,
         object: Address,
@@ -165,8 +171,8 @@ impl Log {
         entry.numbered().filter(move |(ordinal, _)| ordinals.binary_search(ordinal).is_ok())
     }
 
-    /// An item with its outcome, as `object` has seen it; `None` if it has not run at this ordinal,
-    /// or has not called that object.
+    /// Builds the record of an item and its outcome from the point of view of `object`. Returns
+    /// `None` if the item did not run at this ordinal, or did not call that object.
     fn operation_record(
         &self,
         object: Address,
@@ -267,6 +273,7 @@ impl Log {
     }
 }
 
+/// Returns the size of a log entry in bytes, as it counts against `SCAN_BYTES`.
 fn bytes_of(entry: &Entry) -> u64 {
     entry
         .items

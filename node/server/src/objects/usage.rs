@@ -1,10 +1,14 @@
-//! Shares each sponsor's rate for guests among clients.
+//! Keeps one client from using up the gas that a sponsor provides for all guests.
 //!
-//! A client is admitted only while the gas that it has lately cost a sponsor is within the guests'
-//! *headroom*, which is what their allowance has beyond one call. The more a client takes, the less
-//! headroom is left, so it is stopped before the rate is used up. A client that is alone still gets
-//! the whole rate in the long run. Switches share their buffers in this way (Choudhury and Hahne,
-//! "Dynamic queue length thresholds for shared-memory packet switches", 1998).
+//! A sponsor's guests share one allowance of gas, which refills at a fixed rate. The *headroom* is
+//! what is left of that allowance, minus the cost of one call. A client's call is admitted only if
+//! the gas that this client has recently used is at most the headroom.
+//!
+//! As a client uses more gas, its usage rises and the headroom falls, so it is stopped before the
+//! allowance is empty. A client that is alone still gets the whole rate in the long run.
+//!
+//! Network switches share their buffers in this way (Choudhury and Hahne, "Dynamic queue length
+//! thresholds for shared-memory packet switches", 1998).
 
 use crate::clients::Party;
 use smt_types::Address;
@@ -12,16 +16,19 @@ use smt_types::gas::BURST_SECONDS;
 use std::collections::HashMap;
 use std::time::Instant;
 
-/// A table with so many rows is emptied. That gives a greedy client one more burst, whereas a table
-/// that stayed full would lock new clients out.
+/// The number of rows at which the table is cleared. Clearing gives a greedy client one more burst,
+/// whereas a table that stayed full would lock new clients out.
 const ROWS_MAX: usize = 100_000;
 
-/// The gas that each party has lately cost each sponsor, and when that was computed.
+/// The gas that each party (a client or a network of clients) has recently cost each sponsor, and
+/// when that value was computed.
 #[derive(Debug, Default)]
 pub(super) struct Usage(HashMap<(Address, Party), (f64, Instant)>);
 
 impl Usage {
-    /// Whether each of a client's parties is within its multiple of the headroom.
+    /// Whether a client may make another call. `parties` lists the client and the IP networks that
+    /// contain it, each with a multiplier. Each party's recent gas must be at most `headroom` times
+    /// its multiplier.
     pub(super) fn admits(
         &self,
         sponsor: Address,
@@ -50,7 +57,8 @@ impl Usage {
         }
     }
 
-    /// The gas decays exponentially, so a steady client has that of the last [`BURST_SECONDS`].
+    /// Returns the gas that `party` has recently cost `sponsor`. The value decays exponentially, so
+    /// for a steady client it equals the gas of the last [`BURST_SECONDS`].
     fn gas(&self, sponsor: Address, party: Party, now: Instant) -> f64 {
         let Some((gas, then)) = self.0.get(&(sponsor, party)) else { return 0.0 };
         gas * (-now.saturating_duration_since(*then).as_secs_f64() / BURST_SECONDS as f64).exp()

@@ -23,7 +23,8 @@ use std::time::Duration;
 /// Maximum number of incoming payments in an answer.
 const INCOMING_MAX: usize = 100;
 
-/// Maximum number of rows that one call reads to find out which payments have used its seqs.
+/// The maximum number of rows that one call may read to find out which payments have used the seqs
+/// that it asks about.
 pub(super) const HISTORY_READS_MAX: usize = 32_768;
 
 /// The accounts of this shard.
@@ -48,7 +49,8 @@ impl Accounts {
         let (live, cut, incoming, epoch) = found.await?;
         let live = match live {
             Some(live) => live,
-            // An object's account is deleted while it is empty.
+            // Report an empty account if credits are on their way to it, or if it belongs to an
+            // object, whose account is deleted while it is empty.
             None if !incoming.is_empty() || address.is_object() => {
                 smt_consensus::ports::LiveAccount::default()
             }
@@ -93,12 +95,13 @@ impl Accounts {
         }
     }
 
-    /// The first epoch from which on the store's rows of histories have no gaps.
+    /// Returns the epoch from which the account histories in the store are complete.
     pub(super) fn first_in_store(&self) -> Epoch {
         self.node.first_in_store().max(stored::histories_since(&self.node.committed()))
     }
 
-    /// The payment at an old slot, from the payer's history; `None` if that was deleted.
+    /// Looks up the payment that used `slot` in the payer's history. Returns `None` if that part of
+    /// the history was deleted, or if the budget `reads` runs out.
     pub(crate) fn paid_at(&self, slot: &Slot, reads: &mut Range<usize>) -> Option<PaymentId> {
         let key = stored::paid_key(&slot.payer, self.last_paid_in(slot, reads)?, slot.seq);
         let reader = self.node.committed();
@@ -106,15 +109,17 @@ impl Accounts {
         HistoryReader::new(&reader).entry(&key, &value).map(|row| row.id)
     }
 
-    /// The epoch of the payer's last payment up to a slot, or 0 if its history has none. `None` if
-    /// `reads` are used up.
+    /// Returns the epoch of the payer's last payment at or before `slot`, or 0 if its history has
+    /// none. Each read of the store consumes one item of the budget `reads`, and the result is
+    /// `None` if that runs out.
     ///
-    /// An account's payments are in cuts in the order of their seqs, so a binary search finds the
-    /// cut. It takes some twenty reads, and one more for each epoch on the way in which the account
-    /// only received payments. Each takes one of `reads`.
+    /// An account's payments enter cuts in the order of their seqs, so a binary search finds the
+    /// epoch. It takes about twenty reads, plus one for each epoch on the way in which the account
+    /// only received payments.
     pub(super) fn last_paid_in(&self, slot: &Slot, reads: &mut Range<usize>) -> Option<Epoch> {
         let (reader, payer) = (self.node.committed(), slot.payer);
-        // Epoch and seq of the first payment from `epoch` on, unless that comes at `end` or later.
+        // Returns the epoch and seq of the payer's first outgoing payment from `epoch` on, or
+        // `u64::MAX` for both if none is found before `end`.
         let mut first_from = |mut epoch: u64, end: u64| {
             while epoch < end {
                 reads.next()?;
@@ -141,8 +146,8 @@ impl Accounts {
         Some(Epoch(low))
     }
 
-    /// Waits until the histories include all decided cuts: a fraction of a second at most. Returns
-    /// the newest cut that they include.
+    /// Waits until the histories include all decided cuts, which takes a fraction of a second at
+    /// most. Returns the epoch of the newest cut that they include.
     pub(super) async fn until_indexed(&self) -> Result<Epoch, RpcError> {
         let ask = || self.node.ask(|replica, _| (replica.decided(), replica.indexed()));
         let (decided, mut indexed) = ask().await?;
@@ -169,7 +174,8 @@ impl Accounts {
         &self,
         ids: BTreeSet<PaymentId>,
     ) -> BTreeMap<PaymentId, Epoch> {
-        // Ask the core first: what it has indexed by then is in the store.
+        // Ask the core for its unindexed credits before reading the store. In this order no credit
+        // is missed, because any credit that was indexed before the core answered is in the store.
         let wanted = ids.clone();
         let asked = self.node.ask(move |replica, _| {
             wanted

@@ -1,4 +1,8 @@
 //! Reads stored batches with their applied records, and builds receipts from them.
+//!
+//! An *applied record* is a replica's signed statement of which payments of a batch it has applied.
+//! It also names the *open epoch*, the epoch that was in progress at that replica at the time. A
+//! quorum of applied records makes a payment final, and forms its receipt.
 
 use smt_consensus::{Reader, stored};
 use smt_types::batch::{Batch, BatchTree};
@@ -9,14 +13,14 @@ use smt_types::{Bounded, Digest, Epoch, SignedPayment};
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
-/// Number of batches in [`Fresh`], of some 300 KiB each at most.
+/// The number of batches cached in [`Fresh`]. Each takes at most about 300 KiB.
 const FRESH_MAX: usize = 16;
 
 /// A stored batch with its applied records.
 pub(crate) struct BatchRecord {
     pub(crate) batch: Batch,
     applied: Vec<Applied>,
-    /// Computed when the first receipt needs it.
+    /// The Merkle tree over the batch's payments, computed when the first receipt needs it.
     tree: OnceLock<Option<BatchTree>>,
 }
 
@@ -28,8 +32,8 @@ impl BatchRecord {
         Some(BatchRecord { batch, applied, tree: OnceLock::new() })
     }
 
-    /// The records of payment `index` that result in the earliest epoch, by replica; `None` without
-    /// a quorum.
+    /// Selects a quorum of applied records for the payment at `index`, preferring those with the
+    /// earliest open epochs. Returns them sorted by replica, or `None` if there is no quorum.
     fn parts(&self, index: u16, quorum: usize) -> Option<Vec<&Applied>> {
         let mut parts: Vec<&Applied> =
             self.applied.iter().filter(|applied| applied.bits.get(index)).collect();
@@ -48,7 +52,8 @@ impl BatchRecord {
         self.parts(index, quorum)?.iter().map(|part| part.open_epoch).max()
     }
 
-    /// The receipt of the payment at `index`, without hand-overs.
+    /// Builds the receipt of the payment at `index`. The caller still has to add the committee
+    /// hand-overs.
     pub(crate) fn receipt(&self, index: u16, quorum: usize) -> Option<Receipt> {
         let payment = self.batch.payments.get(usize::from(index))?.clone();
         let tree = self.tree.get_or_init(|| {
@@ -72,7 +77,7 @@ impl BatchRecord {
     }
 }
 
-/// The batches of one call, each read once.
+/// A cache of batches for the duration of one call, so that each is read from the store only once.
 #[derive(Default)]
 pub(crate) struct Batches(BTreeMap<Digest, Option<BatchRecord>>);
 
@@ -83,8 +88,8 @@ impl Batches {
     }
 }
 
-/// Batches that have just become final. The calls that wait for one of them share one reading of
-/// it.
+/// A cache of batches that have just become final, so that all calls waiting for the same batch
+/// share one read of it.
 pub(crate) struct Fresh(Cache<Arc<BatchRecord>>);
 
 impl Fresh {
@@ -92,8 +97,8 @@ impl Fresh {
         Fresh(Cache::new(FRESH_MAX))
     }
 
-    /// The receipt of the payment at a position. The batch is read again if it lacked records when
-    /// it was read.
+    /// Builds the receipt of the payment at `index` in the batch `digest`. If the cached batch has
+    /// too few applied records, it is read again, because more may have arrived.
     pub(crate) fn receipt(
         &self,
         reader: &dyn Reader,

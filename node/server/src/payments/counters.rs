@@ -33,7 +33,7 @@ impl Tally {
         );
     }
 
-    /// Number of payments received, and of those refused by kind of error.
+    /// Returns the number of payments received, and the number refused for each kind of error.
     pub(crate) fn read(&self) -> (u64, BTreeMap<ErrorKind, u64>) {
         let totals = lock(&self.0);
         (totals.received, totals.refused.clone())

@@ -11,13 +11,13 @@ use smt_archive::{ArchiveError, Span};
 use smt_replica::past::Past;
 use smt_types::{Epoch, Genesis};
 
-/// A page gets no further row once its JSON has about so many bytes.
+/// The approximate JSON size, in bytes, at which a page is full.
 const PAGE_BYTES: usize = 1 << 20;
 
-/// About the bytes of a row in JSON, without its fields of variable length.
+/// The approximate JSON size of a row without its variable-length fields, in bytes.
 const ROW_BYTES: usize = 400;
 
-/// The most epochs of a page, which bounds the work for empty ones.
+/// The maximum number of epochs in a page. This bounds the work when the epochs are empty.
 const EPOCHS_MAX: usize = 256;
 
 /// Answers `smt_getEpochs` from this node's store and archive.
@@ -46,7 +46,7 @@ pub(crate) async fn get_epochs(node: &Node, params: EpochsQuery) -> Result<Epoch
     })
 }
 
-/// The first epoch from which on this node can serve every one.
+/// Returns the first epoch of the newest gapless run of epochs that this node can serve.
 fn first_readable(past: &Past) -> Epoch {
     Epoch((&past.in_store() | &past.searchable()).last().map_or(0, |run| *run.start()))
 }
@@ -65,12 +65,13 @@ async fn until_certified(node: &Node, epoch: u64) -> u64 {
         {
             return newest;
         }
-        // The headers of other shards come this way too.
+        // This channel also carries the headers of other shards, so skip those.
         while headers.recv().await.is_ok_and(|certified| !node.is_in(certified.header.shard)) {}
     }
 }
 
-/// Adds the rows of `span` to a page that points to its first epoch.
+/// Fills `page` with the rows of the epochs in `span`, and advances its cursor. The cursor must
+/// initially point into the first epoch of `span`.
 fn read(
     past: &Past,
     genesis: &Genesis,
@@ -81,7 +82,8 @@ fn read(
     for epoch in span.epochs().take(EPOCHS_MAX) {
         let decided = match past.read(epoch) {
             Ok(decided) => decided,
-            // The next request begins at the gap, and gets the error.
+            // Return the rows so far. The client's next request begins at the unreadable epoch, and
+            // gets the error.
             Err(_) if epoch > span.first => break,
             Err(error) => return Err(error),
         };

@@ -16,8 +16,8 @@ use smt_replica::past::Past;
 use smt_store::{Column, KeyRange, Order};
 use smt_types::{Address, Epoch, Seq};
 
-/// A page ends early once it has read so many records of the archive, which takes some tenths of a
-/// second.
+/// The number of archive records after which a page ends early. Reading that many takes a few
+/// tenths of a second.
 const ARCHIVE_RECORDS_MAX: u64 = 100_000;
 
 /// A request for a page. The keys are those of [`Column::History`], which are also the cursors.
@@ -36,7 +36,8 @@ struct Query {
 #[derive(Default)]
 struct Page {
     entries: Vec<(Vec<u8>, HistoryEntry)>,
-    /// The last key that was looked at, if the page has ended before the range of the query did.
+    /// The last key that was examined, if the page ended before the query's range did. The next
+    /// page continues from there.
     stop: Option<Vec<u8>>,
 }
 
@@ -73,7 +74,8 @@ impl Query {
     /// Reads the page from the archived epochs of `span`.
     fn read_archive(&self, past: &Past, span: Span) -> Result<Page, RpcError> {
         let span = span.within(Span { first: epoch_of(&self.after), last: epoch_of(&self.before) });
-        // The epoch of the cursor may have nothing left, so one more is needed to fill the page.
+        // Ask for one more epoch than the limit, because the cursor's own epoch may have no entries
+        // left.
         let (mut page, mut records, most) = (Page::default(), 0u64, self.limit.saturating_add(1));
         for (epoch, count) in
             past.epochs_of(&self.address, span, self.order, most).into_iter().zip(1..)
@@ -107,8 +109,8 @@ impl Accounts {
     ) -> Result<schema::History, RpcError> {
         let address = self.node.address(&params.address)?;
         self.check_histories()?;
-        // Rows of a later cut may be written in part, and a client that follows the account would
-        // skip the others.
+        // Serve only fully indexed epochs. A later epoch's rows may be partly written, and a client
+        // that follows the account would then skip the missing ones.
         let indexed = self.until_indexed().await?.0;
         let before =
             params.before.as_deref().map(|text| cursor(&address, "before", text)).transpose()?;
@@ -143,7 +145,8 @@ impl Accounts {
             .await?;
         let next = match query.order {
             Order::Descending => page.stop,
-            // The cursor may come from a node that is ahead of this one.
+            // Never move the cursor backwards, because it may come from a node that is ahead of
+            // this one.
             Order::Ascending => page.stop.or_else(|| Some(last_key(&address, indexed))).max(after),
         };
         let entries =
@@ -155,8 +158,9 @@ impl Accounts {
         })
     }
 
-    /// No honest node is far ahead of one that is not behind. Without an error, a client with such
-    /// a cursor would wait for ever.
+    /// Rejects a cursor whose epoch is far beyond the newest indexed epoch. This node is known to
+    /// be up to date, so no honest node can have issued such a cursor. Without an error, the client
+    /// would get empty pages forever.
     fn check_lead(&self, cursor: u64, indexed: u64) -> Result<(), RpcError> {
         let lead = cursor.saturating_sub(indexed);
         if lead > 10 && lead.saturating_mul(self.node.view.genesis.epoch_ms.into()) > 60_000 {
@@ -168,7 +172,8 @@ impl Accounts {
         Ok(())
     }
 
-    /// Reads the page from the store. Also returns the first epoch that the store has answered for.
+    /// Reads the page from the store. Also returns the first epoch that the store covers; older
+    /// ones must come from the archive.
     fn read_store(&self, query: &Query) -> Result<(Page, Epoch), RpcError> {
         let lowest = first_key(&query.address, self.first_in_store().0);
         let range = KeyRange::all().after(&query.after).from(&lowest).before(&query.before);
@@ -184,7 +189,8 @@ impl Accounts {
             .iter()
             .filter_map(|(key, value)| Some((key.clone(), reader.entry(key, value)?)))
             .collect();
-        // Some may have been deleted while they were read.
+        // Pruning runs concurrently, so drop the entries of epochs that were deleted during the
+        // read.
         let first = self.first_in_store();
         entries.retain(|(key, _)| epoch_of(key) >= first.0);
         let stop = rows.last().filter(|_| rows.len() == query.limit).map(|(key, _)| key.clone());
@@ -197,7 +203,8 @@ impl Accounts {
         Ok((Page { entries, stop }, first))
     }
 
-    /// Completes a page of the store with the epochs of `older`, which only the archive has.
+    /// Completes `recent`, a page read from the store, with entries of the epochs in `older`, which
+    /// only the archive has.
     async fn add_archive(
         &self,
         query: &Query,
@@ -249,7 +256,7 @@ impl Accounts {
     }
 }
 
-/// The key in the parameter `name`.
+/// Decodes `text`, the cursor in the parameter `name`, to a key of this account's history.
 fn cursor(address: &Address, name: &str, text: &str) -> Result<Vec<u8>, RpcError> {
     let key = hex::decode(text)
         .ok()

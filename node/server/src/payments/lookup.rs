@@ -1,5 +1,11 @@
-//! Looks up payments by id. Those of this shard take one query to the core and one read per batch,
-//! and others a search.
+//! Looks up payments by id.
+//!
+//! Payments of this shard take one query to the core and one read per batch. For any other payment,
+//! the node searches the other shards, because an id does not reveal its shard.
+//!
+//! A *slot* is a payer and a seq. A cut decides each slot once: it either *joins* (includes) a
+//! payment, or *voids* the slot because the payer has signed two payments for it. A batch is *live*
+//! until a cut has settled it.
 
 use super::accounts::Accounts;
 use crate::convert::{self, hex32};
@@ -23,13 +29,14 @@ use std::sync::Arc;
 
 /// What this replica knows about a payment.
 enum Known {
-    /// It is in a decided cut.
+    /// The payment is in a decided cut. The values are its batch's digest, its index in the batch,
+    /// and the cut's epoch.
     Joined((Digest, u16, Epoch)),
-    /// A cut has voided its slot.
+    /// A cut has voided the payment's slot.
     Void((Digest, u16, Epoch)),
-    /// It is in the queue or in a live batch.
+    /// The payment is in the mempool or in a live batch.
     Live(Box<SignedPayment>, Option<(Digest, u16)>, Stage),
-    /// This replica has abandoned it and knows no batch with it.
+    /// This replica has stopped retrying the payment, and knows no batch that contains it.
     GivenUp(Box<SignedPayment>, Reject),
 }
 
@@ -38,7 +45,8 @@ enum Known {
 pub(crate) enum Search {
     /// One replica of each shard. That finds all recent payments, and is cheap enough to repeat.
     EachShard,
-    /// Also every connected replica, if the first ones have deleted old payments or never had them.
+    /// One replica of each shard, and then every connected replica if the first ones have pruned
+    /// old payments or never had them.
     EveryReplica,
 }
 
@@ -56,7 +64,8 @@ pub(crate) struct Lookup {
 }
 
 impl Lookup {
-    /// A payment's record, from this node or from those that `search` names.
+    /// Returns a payment's record from this node, or else from the other nodes that `search`
+    /// selects.
     pub(crate) async fn find(
         &self,
         id: Hex32,
@@ -75,14 +84,15 @@ impl Lookup {
                 }
                 answer => return answer,
             };
-        // A node that does not answer may have the payment, and one that has deleted payments may
-        // have had it.
+        // Of two errors, keep the one that leaves the most doubt about whether the payment exists.
+        // A node that does not answer may still have the payment, so its error outranks `pruned`.
+        // That in turn outranks `unknown_transaction`.
         let worse = |failure: RpcError, error: RpcError| match error.kind {
             ErrorKind::Pruned if failure.kind == ErrorKind::UnknownTransaction => error,
             ErrorKind::Pruned | ErrorKind::UnknownTransaction => failure,
             _ => error,
         };
-        // The search includes the own shard, because another replica may know more than this node.
+        // The search includes our own shard, because another replica may know more than this node.
         let ask = |shard| async move {
             self.forwarder
                 .forward::<GetTransaction>(shard, params)
@@ -111,7 +121,8 @@ impl Lookup {
         Err(failure)
     }
 
-    /// The same, with the epoch of the payment's credit.
+    /// Finds a payment like `find`. If it is final, also asks the payee's shard for the epoch in
+    /// which it was credited.
     pub(crate) async fn find_with_credit(
         &self,
         id: Hex32,
@@ -123,7 +134,8 @@ impl Lookup {
                 shard if self.node.is_in(shard) => {
                     self.accounts.credited_epoch(&id.into()).await.map(|epoch| epoch.0)
                 }
-                // The payer's side is known even if the payee's shard does not answer.
+                // Ignore errors, so that the client still gets the payer's side if the payee's
+                // shard does not answer.
                 shard => self
                     .forwarder
                     .ask_shard(shard, &Request::query(CREDITED, &id))
@@ -146,8 +158,9 @@ impl Lookup {
         Ok(schema::Transactions { transactions: self.transactions(&ids).await? })
     }
 
-    /// Proves what took the seq of a payment of this shard, with a certified header. So a wallet
-    /// need not trust a node which claims that the payment will never be applied.
+    /// Proves, against a certified header, which payment used the seq of the given payment of this
+    /// shard, or that the seq is void. So a wallet need not trust a node which claims that its
+    /// payment will never be applied.
     ///
     /// # Errors
     /// [`ErrorKind::NotYet`] if no cut has decided the slot, [`ErrorKind::Pruned`] if its epoch was
@@ -161,7 +174,8 @@ impl Lookup {
             replica.joined(disk, &id).or_else(|| stored::void(disk, &id))
         });
         let Some((batch, index, taken)) = asked.await? else {
-            // Either the payment is known, or this returns the proper error.
+            // No cut in the store has decided the slot. Look the payment up to choose the right
+            // error: unknown, pruned, or not decided yet.
             if self
                 .transaction(&id)
                 .await?
@@ -181,7 +195,7 @@ impl Lookup {
         self.prove_slot(slot.ok_or_else(no_seq_proof)?, taken).await
     }
 
-    /// Proves what took a slot, which the cut of the epoch `taken` has decided.
+    /// Proves what the cut of the epoch `taken` has decided for `slot`: a payment, or a void.
     pub(super) async fn prove_slot(
         &self,
         slot: Slot,
@@ -197,7 +211,8 @@ impl Lookup {
                 parts,
                 slot: self.paths.transactions_of(taken)?.1.prove(&slot, &history).ok()?,
             };
-            // Rows may be missing if this node has not executed the epoch itself.
+            // Verify the proof before returning it, because rows may be missing if this node has
+            // not executed the epoch itself.
             proof.verify(header, &slot).is_ok().then_some(proof)
         };
         let proof = tokio::task::block_in_place(prove).ok_or_else(no_seq_proof)?;
@@ -215,7 +230,9 @@ impl Lookup {
         params: schema::ById,
     ) -> Result<schema::Transaction, RpcError> {
         let found = self.transaction(&params.id.into()).await?;
-        // Only what is settled stays true. Any other payment may have become final elsewhere.
+        // A node that is behind may report a payment that is final, because that cannot change. For
+        // any other payment it must be up to date, because the payment may have become final at
+        // other replicas in the meantime.
         if rank(found.stage) < rank(Stage::Final) || found.stage == Stage::Expired {
             self.node.check_fresh()?;
         }
@@ -242,8 +259,8 @@ impl Lookup {
         Ok(self.describe(id, &signed, stage, Some(epoch)))
     }
 
-    /// The record of a payment without a batch. `joined` is the epoch of the cut that has decided
-    /// its slot.
+    /// Builds a payment's record, leaving its batch position empty. `joined` is the epoch of the
+    /// cut that has decided its slot.
     fn describe(
         &self,
         id: &PaymentId,
@@ -285,12 +302,14 @@ impl Lookup {
             let found = self.node.ask(move |replica, disk| {
                 let mut live = replica.find_payments(&open);
                 let each = open.into_iter().filter_map(|id| {
-                    // It is in a cut whose rows are not written yet. Its batch may still be live.
+                    // First check the cuts that are decided but not indexed yet. A payment in such
+                    // a cut may also still be in a live batch, which would give an outdated stage.
                     if let Some(position) = replica.joined_unindexed(&id) {
                         return Some((id, Known::Joined(position)));
                     }
                     let Some((signed, position)) = live.remove(&id) else {
-                        // A cut may have removed it from the live state since the first look.
+                        // A cut may have moved the payment from the live state to the store since
+                        // we read the store above.
                         return stored::payment(disk, &id)
                             .map(|position| (id, Known::Joined(position)));
                     };
@@ -323,6 +342,9 @@ impl Lookup {
         Ok(found)
     }
 
+    /// Builds the reply for a payment from what is `known` about it. Returns `None` if a batch that
+    /// it needs is no longer stored. `batches` and `certified` cache reads of the store between the
+    /// payments of one call.
     fn record(
         &self,
         id: &PaymentId,
@@ -350,7 +372,8 @@ impl Lookup {
                 let batch = &batches.get(&self.node.committed(), digest)?.batch;
                 let signed = batch.payments.get(usize::from(*index))?.clone();
                 let here = self.node.id().shard;
-                // Old headers are deleted. Later headers build on them, so they were certified.
+                // An epoch whose header has been pruned counts as certified, because later headers
+                // build on it.
                 let reader = self.node.committed();
                 let read = || {
                     *epoch < stored::thinned(&reader)
@@ -370,7 +393,8 @@ impl Lookup {
         });
         let is_void = stage == Stage::Void;
         let reason = match known {
-            // If the seq of a waiting payment is used, another payment has used it.
+            // This payment was still waiting when its seq was used, so another payment must have
+            // used it.
             Known::GivenUp(_, Reject::SeqTooLow { .. }) => Some(ErrorKind::SeqUsed),
             Known::GivenUp(_, reject) => Some(convert::reject(reject).kind),
             _ => is_void.then_some(ErrorKind::SlotVoid),

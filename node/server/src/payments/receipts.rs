@@ -1,8 +1,10 @@
-//! Receipts of final payments. For many payments of a batch, the batch and its applied records are
-//! read once.
+//! Builds the receipts of final payments. A receipt contains a quorum of *applied records*, the
+//! replicas' signed statements that they have applied the payment. For many payments of one batch,
+//! the batch and its applied records are read only once.
 //!
-//! Within the node and between replicas a receipt has no hand-overs. It gets them when it leaves
-//! for a client ([`Receipts::for_client`]).
+//! A client also needs the *hand-overs* that lead from the genesis committee to the committee that
+//! signed. Within the node and between replicas, receipts omit them. They are added when a receipt
+//! is sent to a client ([`Receipts::for_client`]).
 
 use crate::context::{self, after};
 use crate::forwarder::{Forwarder, Request};
@@ -28,12 +30,12 @@ const RECEIPT_WAIT: Duration = Duration::from_secs(1);
 /// Maximum number of ids per request to another replica, so that the receipts fit into one answer.
 const NEAR_MAX: usize = 256;
 
-/// Most bytes of hand-overs in the receipts of one call, so that its answer fits between replicas.
-/// The first receipt is exempt.
+/// The maximum total size of the hand-overs in the receipts of one call, in bytes, so that the
+/// answer can be forwarded between replicas. The first receipt is exempt.
 pub(crate) const HAND_OVER_BYTES_MAX: usize = 2 << 20;
 
-/// A payment whose receipt is wanted. With its slot, it is found without searching all live
-/// batches.
+/// A payment whose receipt is wanted. If its slot is known, it can be found without searching all
+/// live batches.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wanted {
     pub(crate) id: PaymentId,
@@ -59,8 +61,8 @@ impl Receipts {
         Receipts { node, forwarder, fresh: Fresh::new() }
     }
 
-    /// The positions of payments in batches, in a cut or live. The outer `Option` tells whether the
-    /// payment is known.
+    /// Finds the batch and index of each payment, in a cut or in a live batch. An item is `None`
+    /// for an unknown payment, and `Some(None)` for a known one that is not in a batch yet.
     async fn positions_of(
         &self,
         wanted: &[Wanted],
@@ -86,7 +88,8 @@ impl Receipts {
                     Some(slot) => replica.payment_position(&payment.id, slot).map(Some),
                     None => seen.remove(&payment.id).map(|(_, position)| position),
                 };
-                // A cut may have removed it from the live state since the first look.
+                // A cut may have moved the payment from the live state to the store since we read
+                // the store above.
                 let joined = || {
                     replica
                         .joined(disk, &payment.id)
@@ -120,12 +123,13 @@ impl Receipts {
             let record = batches.get(&self.node.committed(), &digest).ok_or_else(missing)?;
             record.receipt(index, quorum).ok_or_else(|| not_yet(id))
         });
-        // A thousand receipts take some milliseconds of reading and hashing.
+        // Let other tasks move off this thread, because a thousand receipts take a few milliseconds
+        // of reading and hashing.
         tokio::task::block_in_place(|| each.collect())
     }
 
-    /// Receipts of final payments. If this replica was offline and lacks signatures, asks other
-    /// replicas of the shard.
+    /// Returns the receipts of final payments. If this replica lacks signatures, for example
+    /// because it was offline, it requests those receipts from the other replicas of the shard.
     pub(super) async fn receipts_here_or_near(
         &self,
         wanted: &[Wanted],
@@ -170,15 +174,16 @@ impl Receipts {
         receipts
     }
 
-    /// A receipt with the hand-overs up to its committee, and the one that has closed that. `None`
-    /// if its committee is not known here yet.
+    /// Adds to a receipt the hand-overs that lead to its committee, and the one that closed that
+    /// committee, if any. Returns `None` if this node does not know the committee yet.
     pub(crate) fn for_client(&self, receipt: &Receipt) -> Option<Receipt> {
         let succession = self.node.view.roster.of(receipt.header.shard)?;
         let before = succession
             .committees()
             .position(|committee| committee.digest() == receipt.header.committee)?;
-        // A liar among the signers may have named an epoch after the closing. With that hand-over
-        // the receipt would be invalid.
+        // A Byzantine signer may have put an epoch in its applied record that lies after the
+        // committee closed. The closing hand-over would expose that and make the receipt invalid,
+        // so leave it out in this case.
         let latest = receipt.applied.iter().map(|part| part.open_epoch).max()?;
         let closing = succession
             .hand_overs()
@@ -188,8 +193,8 @@ impl Receipts {
         Some(Receipt { hand_overs: Bounded::truncated(hand_overs), ..receipt.clone() })
     }
 
-    /// The receipt of one payment for a client: from the archive if it is that old, and else from
-    /// this or another replica of the shard.
+    /// Returns the receipt of one payment for a client. An old payment's receipt comes from the
+    /// archive, and any other from this or another replica of the shard.
     pub(crate) async fn get_receipt(&self, params: ById) -> Result<ReceiptReply, RpcError> {
         let id: PaymentId = params.id.into();
         if let Some(receipt) =
@@ -215,8 +220,9 @@ impl Receipts {
             .collect()
     }
 
-    /// The receipts of payments that have just become final, each with its position if that is
-    /// known. Those that cannot be had within a second, or before the deadline, are left out.
+    /// Returns the receipts of payments that have just become final. `finals` has each payment with
+    /// its batch position, if known. Receipts that are not available within a second, or by the
+    /// deadline, are left out.
     pub(super) async fn of_final(
         &self,
         finals: Vec<(Wanted, Option<(Digest, u16)>)>,
@@ -232,7 +238,8 @@ impl Receipts {
                 }
             }
         });
-        // A cut may be decided before the last signature of a receipt has arrived.
+        // A cut may be decided before the last signature of a receipt has arrived, so wait briefly
+        // for late applied records.
         let (mut records, enough) =
             (self.node.handle.events.late_records(), context::deadline().min(after(RECEIPT_WAIT)));
         while !lacking.is_empty() {

@@ -1,5 +1,8 @@
-//! Proves what this shard's history records: credits, among them the replies to keys' payments, and
-//! the outcomes of operations.
+//! Builds *history receipts*, which prove against a certified header that this shard's history
+//! contains a record.
+//!
+//! A record is either a credit or the outcome of an operation. An object's reply to a user's
+//! payment is a credit too.
 
 use super::accounts::Accounts;
 use crate::context;
@@ -34,7 +37,8 @@ impl Records {
         let Ok(epoch) =
             tokio::time::timeout_at(context::deadline(), self.until_recorded(&id)).await
         else {
-            // Another replica may know more, if this one is behind.
+            // If this replica is behind, report that instead of a timeout, because another replica
+            // may know the outcome.
             self.node.check_fresh()?;
             return Err(RpcError::new(
                 ErrorKind::Timeout,
@@ -64,7 +68,8 @@ impl Records {
     ) -> Result<schema::ReceiptReply, RpcError> {
         let receipt = match self.accounts.credited_epoch(&params.id.into()).await {
             Some(epoch) => self.prove_credit(params.id.into(), epoch).await?,
-            // The receipt would show the events of other owners' objects.
+            // A closed network gives no receipts for operations, because they would reveal the
+            // events of other owners' objects.
             None if self.node.view.genesis.is_closed() => {
                 let text = "no cut has a credit with this id, and a closed network gives no \
                             receipts for operations";
@@ -75,7 +80,8 @@ impl Records {
         Ok(schema::ReceiptReply { receipt: HexBytes(receipt.to_bytes()) })
     }
 
-    /// What a client has to know if a record is not found.
+    /// Returns a suffix for a "not found" message, which warns that the record may be older than
+    /// what this node keeps. It is empty if the node keeps everything.
     fn caveat(&self) -> String {
         match self.node.first_kept() {
             Epoch(0) => String::new(),
@@ -85,14 +91,15 @@ impl Records {
         }
     }
 
-    /// The epoch whose cut records a credit. It looks again after each new header.
+    /// Waits until a cut has recorded the credit `id`, and returns that cut's epoch. It checks
+    /// again after each new header of this shard.
     async fn until_recorded(&self, id: &PaymentId) -> Epoch {
         loop {
             let mut headers = self.node.handle.events.headers();
             if let Some(epoch) = self.accounts.credited_epoch(id).await {
                 return epoch;
             }
-            // The headers of other shards come this way too.
+            // This channel also carries the headers of other shards, so skip those.
             while headers
                 .recv()
                 .await
@@ -140,8 +147,8 @@ impl Records {
         .await
     }
 
-    /// Proves the record that `find` takes from the body of an epoch, with the newest certified
-    /// header.
+    /// Proves a record of `epoch` against the newest certified header. `find` selects the record
+    /// from the epoch's body.
     async fn prove(
         &self,
         epoch: Epoch,
@@ -157,7 +164,8 @@ impl Records {
             .filter(|one| one.header.epoch < header.epoch);
         let hand_overs = Bounded::truncated(earlier.cloned().collect());
         let (paths, handle) = (self.paths.clone(), self.node.handle.clone());
-        // Reading an epoch may take a tenth of a second.
+        // This closure runs on a getter thread, because reading an epoch may take a tenth of a
+        // second.
         let prove = move || {
             let ((body, transactions), reader) =
                 (&*paths.transactions_of(epoch)?, Committed(handle.store()));
@@ -167,7 +175,8 @@ impl Records {
                 .ok()?;
             let (mark, proof) = (HistoryReceipt::MARK, SeqProof { parts, slot });
             let receipt = HistoryReceipt { mark, header, signatures, hand_overs, proof, record };
-            // Rows may be missing if this node has not executed the epoch itself.
+            // Verify the proof before returning it, because rows may be missing if this node has
+            // not executed the epoch itself.
             receipt.check_path().is_ok().then_some(receipt)
         };
         let missing = || {

@@ -1,5 +1,5 @@
-//! Proves what became of a payer's earlier seqs, for a wallet that searches them for an idempotency
-//! key.
+//! Proves which payments used a payer's earlier seqs. A wallet needs this to search its past
+//! payments for an idempotency key.
 
 use super::accounts::HISTORY_READS_MAX;
 use super::lookup::Lookup;
@@ -12,13 +12,13 @@ use smt_consensus::{Ledger as _, Reader as _, stored};
 use smt_store::Column;
 use smt_types::{Canonical as _, Epoch, Seq, Slot};
 
-/// A page ends once its receipts have so many bytes. They are long if the committee has changed
-/// often.
+/// The total size of receipts, in bytes, at which a page is full. Receipts are long if the
+/// committee has changed often.
 const PAGE_BYTES: usize = 128 << 10;
 
 impl Lookup {
-    /// The receipts of a payer's seqs, downwards, as far as this node has them. If the first seq is
-    /// void, its seq proof instead.
+    /// Returns the receipts of a payer's seqs in descending order, up to the first one that this
+    /// node lacks. If the very first seq is void, returns a proof of that instead.
     pub(crate) async fn get_payer_receipts(
         &self,
         receipts: &Receipts,
@@ -28,7 +28,8 @@ impl Lookup {
         let seqs = (0..params.before.0).rev().take(params.page_size() as usize);
         let slots: Vec<Slot> = seqs.map(|seq| Slot { payer, seq: Seq(seq) }).collect();
         let Some(first) = slots.first().copied() else { return Ok(PayerReceipts::default()) };
-        // Ask the core first: what it no longer holds by then is in the store.
+        // Ask the core before reading the store. In this order nothing is missed, because a payment
+        // that the core no longer holds is already in the store.
         let asked = self.node.ask(move |replica, _| {
             let held: Vec<_> = slots.iter().map(|slot| (*slot, replica.holder(slot))).collect();
             (held, replica.ledger().cut_seq(&payer))
@@ -76,8 +77,8 @@ impl Lookup {
         }
     }
 
-    /// The epoch whose cut has voided a slot. It looks at the epochs with void payments, from that
-    /// of the payer's previous payment on.
+    /// Returns the epoch whose cut voided `slot`. It searches the epochs that have void slots,
+    /// starting at the epoch of the payer's previous payment.
     fn voided_in(&self, slot: &Slot) -> Option<Epoch> {
         let (reader, mut reads) = (self.node.committed(), 0..HISTORY_READS_MAX);
         let mut from = self.accounts.last_paid_in(slot, &mut reads)?;

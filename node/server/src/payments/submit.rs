@@ -1,5 +1,8 @@
-//! Submits payments in their home shard and waits for them. A call has one submission, one watch
-//! and one reading of receipts for all its payments.
+//! Submits payments to the local replica, which acts as their gateway, and waits until they reach
+//! the requested stage.
+//!
+//! All payments of one call are handled together: they share one submission to the core, one watch
+//! on their progress, and one read of their receipts.
 
 use super::accounts::{Accounts, HISTORY_READS_MAX};
 use crate::context;
@@ -19,7 +22,7 @@ use smt_types::{Canonical, PaymentId, Slot};
 use std::cell::LazyCell;
 use std::sync::Arc;
 
-/// Takes the payments of this shard.
+/// The service that submits payments whose payers live in this shard.
 pub(crate) struct Gateway {
     node: Node,
     accounts: Arc<Accounts>,
@@ -32,18 +35,20 @@ impl Gateway {
         Gateway { node, accounts, receipts, tally: Tally::default() }
     }
 
-    /// Refuses a shard's payments at once if none of them would be accepted. Refusals must cost
-    /// less than payments, or an overloaded replica does little else.
+    /// Refuses a whole call of `payments` payments early if none of them would be accepted. A
+    /// refusal must cost less than a payment, or an overloaded replica would spend all its time
+    /// refusing.
     ///
     /// # Errors
     /// [`ErrorKind::Overloaded`], or [`ErrorKind::ShardUnavailable`] if the disk is full.
     pub(crate) fn check_room(&self, payments: usize) -> Result<(), RpcError> {
-        // A follower forwards payments.
+        // A follower only forwards payments, so its own full disk is no reason to refuse them.
         if !self.node.id().is_follower() && self.node.handle.status().paused.is_some() {
             self.tally.refused(ErrorKind::ShardUnavailable, payments);
             return Err(refusal(&SubmitError::DiskFull));
         }
-        // A single payment may find a place in the reserve.
+        // Let a single payment through even if the queue is full. The queue reserves some room for
+        // payers who have not paid recently, and this payment may qualify for it.
         if payments != 1 && self.node.handle.payments().is_full() {
             self.tally.refused(ErrorKind::Overloaded, payments);
             return Err(refusal(&SubmitError::Busy));
@@ -54,8 +59,8 @@ impl Gateway {
     /// Submits payments that another node has forwarded.
     ///
     /// # Errors
-    /// The refusal, if this replica has kept none of them because it is full or takes no payments.
-    /// The sender then tries the next one.
+    /// This replica has kept none of the payments, because it is full or not accepting payments.
+    /// The sender then tries the next replica.
     pub(crate) async fn submit_forwarded(
         &self,
         params: Submit,
@@ -94,13 +99,15 @@ impl Gateway {
             Ok(progress) => self.explain(progress, wanted),
             Err(stopped) => vec![Err(stopped.into()); named.len()],
         };
-        self.name_users(&named, &mut reached).await;
-        // A payment needs no cut, so a node that is behind takes it. But it may have missed the
-        // payer's funds or seqs.
+        self.explain_used_seqs(&named, &mut reached).await;
+        // A node that is behind can still accept payments, because certifying them does not depend
+        // on cuts. But its refusals may be wrong, because it may have missed changes to the payer's
+        // balance or seq.
         for refusal in reached.iter_mut().filter_map(|reached| reached.as_mut().err()) {
-            self.node.doubt(refusal);
+            self.node.replace_error_if_behind(refusal);
         }
-        // Receipts must be read from the store, so a call that does not wait for `final` gets none.
+        // Receipts cost a read of the store, so only calls that wait for `final` or a later stage
+        // get them.
         let outcomes = self.submitted(&named, reached, rank(wanted) >= rank(Stage::Final)).await;
         self.tally.count(&outcomes);
         outcomes
@@ -141,8 +148,10 @@ impl Gateway {
         RpcError::new(ErrorKind::ShardUnavailable, text)
     }
 
-    /// Adds to errors about used seqs which payment has used them.
-    async fn name_users(
+    /// For each payment that was refused because its seq is already used, looks up the payment that
+    /// used it. The error becomes `seq_used` if that is another payment, and otherwise stays
+    /// `pruned`.
+    async fn explain_used_seqs(
         &self,
         named: &[(PaymentId, Slot)],
         reached: &mut [Result<Reached, RpcError>],
@@ -184,7 +193,8 @@ impl Gateway {
         }
     }
 
-    /// The results, with the receipts of final payments if `with_receipts`.
+    /// Builds the reply for each payment. If `with_receipts` is set, final payments get their
+    /// receipts.
     async fn submitted(
         &self,
         named: &[(PaymentId, Slot)],
@@ -223,8 +233,8 @@ impl Gateway {
                 receipt: None,
             };
             if let Some(receipt) = receipts.get(id) {
-                // Before a cut has the payment, the receipt names the epoch of that cut, and so
-                // does the answer.
+                // Report the epoch of the cut that contains the payment. If there is no such cut
+                // yet, report the latest epoch that the receipt's applied records name.
                 let of_cut = epoch.filter(|_| rank(stage) >= rank(Stage::Snapshotted));
                 let latest = receipt.applied.iter().map(|part| part.open_epoch).max();
                 reply.epoch = of_cut.or(latest).map(|epoch| Decimal(epoch.0));
@@ -240,7 +250,8 @@ impl Gateway {
         each.collect()
     }
 
-    /// Totals and gauges.
+    /// Serves `smt_getCounters`: the totals of payments and commits, and the current sizes of the
+    /// queues.
     pub(crate) async fn get_counters(&self, _: schema::Empty) -> Result<Counters, RpcError> {
         let asked =
             self.node.ask(|replica, _| (replica.queued(), replica.live(), replica.contested()));

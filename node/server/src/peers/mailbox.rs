@@ -1,8 +1,12 @@
-//! Runs the calls that other nodes have forwarded. [`forwarded`] describes the protocol.
+//! Runs the calls that other nodes have forwarded, and keeps the answers until those nodes collect
+//! them. [`forwarded`] describes the protocol.
 //!
-//! Each node has one task here, like a client's WebSocket, so a node with many calls gets no more
-//! turns than one with few. The calls and their answers are charged to the node, and those of
-//! guests to their address. The node shares that memory out among its clients.
+//! Each calling node has a *mailbox*, which is served by a single task, like a client's WebSocket.
+//! So a node with many calls is scheduled no more often than one with few.
+//!
+//! A *guest* here is a calling node that is not a replica, such as a follower. The memory of calls
+//! and answers is charged to the calling replica, or to a guest's IP address. The calling node
+//! divides that memory among its own clients.
 
 use crate::clients::{Party, Payer, Remote, Stopwatch, party};
 use crate::context::{Context, after};
@@ -28,31 +32,33 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::mpsc;
 
-/// The memory for the calls of all replicas, and again for those of all guests. One node gets a
-/// tenth of it.
+/// The memory for the calls of all replicas together, in bytes. All guests together get the same
+/// amount again, and one node may use a tenth of it.
 const CALLS_BYTES: usize = 256 << 20;
 
-/// The same for answers. They have an account of their own, so that long ones cannot keep calls
-/// out.
+/// The memory for the answers to all replicas together, and again for those to all guests, in
+/// bytes. Answers have their own account, so that long answers cannot keep new calls out.
 const ANSWERS_BYTES: usize = 128 << 20;
 
-/// Most requests of a node that its task has not taken yet. An honest node has two under way.
+/// The maximum number of a node's requests that may wait for its task. An honest node has at most
+/// two in flight.
 const REQUESTS_MAX: usize = 4;
 
-/// A response takes no further answer beyond this length.
+/// The length in bytes at which no further answer is added to a response.
 const RESPONSE_BYTES: usize = 1 << 20;
 
-/// The longest answer that fits a response. A response that cannot be sent would fail the calls of
-/// all the node's clients.
+/// The length of the longest answer that fits into a response, in bytes. An oversized response
+/// could not be sent, which would fail the calls of all of that node's clients.
 const ANSWER_BYTES_MAX: usize = RESPONSE_BYTES_MAX - CALL_BYTES;
 
-/// A node that has sent no request for so long has gone, and its calls are dropped.
+/// The time without a request after which a node counts as gone, and its calls are dropped.
 const IDLE: Duration = Duration::from_secs(10);
 
-/// How long after its deadline a call may take to report how far it has come.
+/// How long a call may run past its deadline, so that it can still report the stage that it has
+/// reached.
 const GRACE: Duration = Duration::from_secs(1);
 
-/// Most answers that a task collects before other tasks have their turn.
+/// The maximum number of answers that a task collects before it yields to other tasks.
 const TURN_ANSWERS: usize = 64;
 
 /// A node, and whether it calls as a guest.
@@ -69,7 +75,7 @@ pub(super) struct Mailboxes {
     for_guests: Accounts,
 }
 
-/// The memory that one kind of callers shares.
+/// The memory accounts that all replicas, or all guests, share.
 struct Accounts {
     calls: Arc<Memory>,
     answers: Arc<Memory>,
@@ -99,7 +105,8 @@ impl Mailboxes {
         self.for_replicas.used().saturating_add(self.for_guests.used())
     }
 
-    /// Passes the calls of a request to its sender's task, and starts that if there is none.
+    /// Passes the calls of a request to the task of the sending node, and spawns that task if it is
+    /// not running.
     pub(super) fn deliver(self: &Arc<Self>, request: Forwarded, calls: Vec<Call>) {
         let (caller, mut open) = ((request.from, request.is_guest), lock(&self.open));
         let mailbox = open.entry(caller).or_insert_with(|| {
@@ -109,7 +116,7 @@ impl Mailboxes {
                 Some(address) => Share::of(memory).for_address(address),
                 None => Share::of(memory),
             };
-            // A guest can make up identities, so it counts by its address.
+            // A guest can create any number of peer ids, so identify it by its IP address.
             let network = request.origin.and_then(|address| client_networks(address).next_back());
             let node = network.map_or_else(|| party(request.from), |(widest, _)| party(widest));
             let task = self.clone().serve(
@@ -125,6 +132,9 @@ impl Mailboxes {
         drop(mailbox.try_send((calls, request.reply)));
     }
 
+    /// The task of one node's mailbox. It runs that node's calls, and holds its newest request open
+    /// until there are answers to return or `HOLD` has passed. It ends once the node has been idle
+    /// for `IDLE`.
     async fn serve(
         self: Arc<Self>,
         caller: Caller,
@@ -157,7 +167,8 @@ impl Mailboxes {
                     [first].into_iter().chain(ready).for_each(|(answer, load, charge)| outbox.push(answer, load, charge));
                 }
                 () = &mut timer => {
-                    // Requests are delivered under the same lock, so none is lost.
+                    // `deliver` holds the same lock, so no request can arrive between the check for
+                    // requests and the removal of the mailbox.
                     let mut open = lock(&self.open);
                     if held.is_none() && requests.is_empty() {
                         open.remove(&caller);
@@ -174,6 +185,7 @@ impl Mailboxes {
         }
     }
 
+    /// Runs one forwarded call. Any failure, even a panic or a timeout, becomes its answer.
     async fn run(&self, call: Call, node: Party, is_guest: bool) -> Answer {
         let timeout = Duration::from_millis(call.timeout_ms.min(TIMEOUT_MS_MAX).into());
         let remote = Arc::new(Remote {
@@ -223,16 +235,20 @@ struct Outbox {
 }
 
 impl Outbox {
-    /// Adds an answer. The `charge` of its call covers a short one. A long one is weighed by its
-    /// client's `load`, and the heaviest are dropped if memory runs out. So a client that asks for
-    /// many long answers at once loses its own.
+    /// Queues an answer. A short answer is covered by `charge`, the memory of its call.
+    ///
+    /// A long answer needs its own memory. It gets a weight, which is its length times `load`, the
+    /// amount of work that its client has in progress here. If memory runs out, the heaviest
+    /// answers are dropped. So a client that requests many long answers at once loses its own
+    /// answers, and not those of others.
     fn push(&mut self, answer: Answer, load: u32, charge: Charge) {
         let bytes = answer.outcome.len();
         if bytes <= CALL_BYTES {
             return self.answers.push(bytes, (answer, Some(charge)));
         }
         let weight = bytes.saturating_mul(load.max(1) as usize);
-        // The call has had its effect, so the error must not be `overloaded`.
+        // The call has already taken effect, so the error must not be `overloaded`, which promises
+        // that it has not.
         let dropped = RpcError::new(
             ErrorKind::Timeout,
             "the answer was dropped, because too many long ones wait",
@@ -248,8 +264,8 @@ impl Outbox {
         }
     }
 
-    /// Adds an error that nobody is charged for. These cannot pile up, because each request takes
-    /// more of them away than it can cause.
+    /// Queues an error as the answer to call `id`, without charging memory for it. Such errors
+    /// cannot pile up, because each response carries away more of them than one request can cause.
     fn fail(&mut self, id: u64, error: &RpcError) {
         let answer = Answer { id, outcome: failure(error), is_behind: false, spent_us: 0 };
         self.answers.push(answer.outcome.len(), (answer, None));

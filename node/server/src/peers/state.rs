@@ -1,4 +1,7 @@
 //! Serves other nodes' requests for the shard's state, its cuts and its archive.
+//!
+//! The state is sent in *chunks*, and the archive in *segments*. A *guest* here is a peer that is
+//! not a replica, such as a follower. Anybody can be one, so guests have tighter limits.
 
 use smt_base::clock::Clock;
 use smt_consensus::{follow, stored};
@@ -15,32 +18,34 @@ use tokio::sync::{Semaphore, oneshot};
 use tokio::task::block_in_place;
 use tracing::debug;
 
-/// Maximum number of concurrent answers to replicas. Answers are large. A replica that is refused
-/// asks again.
+/// The maximum number of requests of replicas that are served at once. It is small because answers
+/// are large. A replica that is refused retries.
 const FOR_REPLICAS_MAX: usize = 16;
 
-/// Maximum number of concurrent answers to other peers, beside one chunk.
+/// The maximum number of requests of guests that are served at once, not counting one chunk and one
+/// segment.
 const FOR_GUESTS_MAX: usize = 4;
 
-/// Maximum number of open requests of other peers: more than the swarm lets all of them have.
+/// The maximum number of open requests of guests. It exceeds what the swarm allows all guests
+/// together.
 const GUESTS_WAITING_MAX: usize = 1024;
 
-/// The shortest rest after a chunk or a segment for another peer. It is at least as long as the
-/// work was, so that strangers cannot keep the core's thread from payments, or take a whole
-/// processor.
+/// The shortest pause after serving a chunk or a segment to a guest. The pause also lasts at least
+/// as long as the work did, so that guests can neither keep the core thread from processing
+/// payments nor occupy a whole processor.
 const GUEST_CHUNK_REST: Duration = Duration::from_millis(8);
 
-/// Limits the work for requests. Those of other peers wait in line, so that strangers can slow a
-/// follower down but not lock it out.
+/// The semaphores that limit how many requests are served at once. Requests of guests wait in line
+/// instead of being refused, so that an attacker can slow a follower down but not lock it out.
 pub(crate) struct Turns {
     replicas: Arc<Semaphore>,
     waiting: Arc<Semaphore>,
     guests: Arc<Semaphore>,
     guest_chunks: Arc<Semaphore>,
-    /// Replicas get one segment at a time.
+    /// Allows one segment at a time to be served to replicas.
     segments: Arc<Semaphore>,
-    /// So do other peers, but in a line of their own, so that they cannot keep a replica from
-    /// filling its archive.
+    /// Allows one segment at a time to be served to guests. They have a separate line, so that they
+    /// cannot keep a replica from filling its archive.
     guest_segments: Arc<Semaphore>,
 }
 
@@ -54,8 +59,8 @@ impl Default for Turns {
 }
 
 impl Turns {
-    /// Answers a request of another node in its turn. Dropping its slot tells the sender that there
-    /// is no answer.
+    /// Answers another node's request once the limits allow it. If too many requests are open, the
+    /// request is dropped, which tells the sender that there will be no answer.
     pub(crate) fn answer(
         &self,
         handle: Arc<ReplicaHandle>,
@@ -78,7 +83,8 @@ impl Turns {
         let Ok(place) = places.clone().try_acquire_owned() else { return };
         tokio::spawn(async move {
             if let Ask::Cuts((epoch, _)) = ask {
-                // A request that is held takes no turn.
+                // Long-poll for the cut before joining a line, so that a request which only waits
+                // blocks nobody.
                 drop(tokio::time::timeout(stream::HOLD, until_certified(&handle, epoch)).await);
             }
             let _turn = match line {
@@ -99,18 +105,19 @@ impl Turns {
     }
 }
 
-/// Ends when the header of `epoch` is certified, or a later cut is decided.
+/// Waits until the header of `epoch` is certified, or a later cut is decided.
 async fn until_certified(handle: &ReplicaHandle, epoch: Epoch) {
     let mut headers = handle.events.headers();
     let is_certified =
         || stored::header(&Committed(handle.store()), handle.node().shard, epoch).is_some();
     while handle.status().epoch <= epoch.0 && !is_certified() {
-        // Any header is a reason to look again, and so is having missed some.
+        // Check again after any header, and also if the receiver has lagged and missed some.
         drop(headers.recv().await);
     }
 }
 
-/// Only the state needs the core's thread. `None` if that does not answer.
+/// Builds the answer to `ask`. Only requests for the state need the core thread, and the result is
+/// `None` if that thread does not answer.
 async fn answer(handle: &ReplicaHandle, clock: Clock, ask: Ask) -> Option<Answer> {
     let (reader, here) = (Committed(handle.store()), handle.node().shard);
     match ask {

@@ -1,8 +1,15 @@
 //! Moves proofs between provers and nodes.
 //!
-//! A prover may use any endpoint, which forwards its requests into the triangle. From there a proof
-//! spreads to the triangle's other nodes: every two seconds, a node asks one random replica of each
-//! of its triangles what that has. So its load grows only with the height.
+//! Proofs follow the hierarchy of triangles. A `Step` proves the headers of a small triangle in one
+//! *round* of the global cut. A `Join` combines the proofs of a larger triangle's three *parts*.
+//!
+//! A prover may use any endpoint, which forwards its requests to a node inside the triangle. From
+//! there a proof spreads to the triangle's other nodes by polling. Each node lies in one triangle
+//! per level. Every two seconds, it picks one random replica in each of these triangles, and asks
+//! for its list of proofs. So a node's load grows only with the height of the hierarchy.
+//!
+//! Proofs are pulled instead of gossiped, so the same request also serves followers, and nodes that
+//! join late or restart.
 
 use super::store::ProofStore;
 use crate::context;
@@ -26,18 +33,19 @@ use std::time::Duration;
 use tokio::task::block_in_place;
 use tracing::debug;
 
-/// Interval between requests.
+/// The interval at which a node polls other replicas for new proofs.
 const ASK: Duration = Duration::from_secs(2);
-/// Time limit for a prover's request. It may have to pass over dead shards, each of which takes
-/// seconds to dial.
+/// The time limit for a prover's request. The request may have to skip unreachable shards, each of
+/// which takes seconds to dial.
 const PROVER: Duration = Duration::from_secs(12);
 /// Time limit for fetching all that one replica offers.
 const PULL: Duration = Duration::from_secs(20);
-/// Shards of a triangle that a node turns to. If none of them answers, the triangle counts as
-/// silent.
+/// The number of a triangle's shards that a node contacts. If none of them answers, the triangle
+/// counts as silent.
 const CONTACTS: usize = 9;
-/// Shards that must confirm a part of a `Join`, unless several replicas of one do.
-const WITNESSES: usize = 2;
+/// The number of shards inside a part of a `Join` that must confirm that they hold the part's
+/// proof. If fewer shards confirm it, several replicas of one shard can do so instead.
+const CONFIRMING_SHARDS: usize = 2;
 
 /// The roots of a triangle's proofs, each with its rounds, oldest first.
 type Listing = Vec<(Hex32, Vec<u64>)>;
@@ -47,8 +55,8 @@ pub(crate) struct ProofExchange {
     node: Node,
     forwarder: Arc<Forwarder>,
     store: Arc<ProofStore>,
-    /// Locked while a proof is verified or stored. Anybody can submit proofs, so they get one
-    /// thread together.
+    /// The lock held while a proof is verified or stored. Anybody can submit proofs, so this limits
+    /// all submissions together to one thread.
     turn: tokio::sync::Mutex<()>,
 }
 
@@ -70,8 +78,8 @@ impl ProofExchange {
         if is_in(&self.node.id().shard, &triangle) {
             return self.get_triangle_proof(params).await;
         }
-        // A prover knows the genesis only of its `Step`s, so it could not tell a `Join` of another
-        // network.
+        // Check that a `Join` starts from this network's genesis. The prover knows the genesis only
+        // of its own `Step`s, so it could not detect a `Join` of another network.
         let (tiling, origin) = (
             self.store.held()?.tiling(),
             self.node.view.network.genesis_root(triangle).unwrap_or_default(),
@@ -85,8 +93,8 @@ impl ProofExchange {
             .await
     }
 
-    /// Accepts or forwards a prover's proof, and counts it. A follower always forwards it, because
-    /// nobody asks a follower for proofs.
+    /// Accepts a prover's proof, or forwards it into its triangle, and counts it if it is accepted.
+    /// A follower always forwards it, because other nodes never fetch proofs from followers.
     pub(crate) async fn take_from_prover(
         &self,
         wire: schema::TriangleProof,
@@ -127,7 +135,7 @@ impl ProofExchange {
         &self,
         wire: schema::TriangleProof,
     ) -> Result<SubmittedProof, RpcError> {
-        let accepted = match self.in_turn(|| self.store.check_proof(&wire)).await? {
+        let accepted = match self.one_at_a_time(|| self.store.check_proof(&wire)).await? {
             Some(checked) => self.confirm_and_keep(&checked).await?,
             None => false,
         };
@@ -148,16 +156,19 @@ impl ProofExchange {
         Ok(listing)
     }
 
-    async fn in_turn<T>(&self, work: impl FnOnce() -> T) -> T {
+    async fn one_at_a_time<T>(&self, work: impl FnOnce() -> T) -> T {
         let _turn = self.turn.lock().await;
         block_in_place(work)
     }
 
+    /// Stores a verified proof, once each of its parts that does not contain this node has been
+    /// confirmed by that part's replicas. Returns whether the proof was stored.
     async fn confirm_and_keep(&self, checked: &RoundProof) -> Result<bool, RpcError> {
         let own = self.node.id().shard;
         let others: Vec<&TriangleProof> =
             checked.parts().iter().filter(|part| !is_in(&own, &part.triangle)).collect();
-        // Both at once: with dead shards in each, the prover would give up first.
+        // Confirm the parts concurrently. If each has unreachable shards, confirming one after
+        // another would exceed the prover's time limit.
         let requests: Vec<_> = others.iter().map(|part| self.is_confirmed(checked, part)).collect();
         let answers = join_all(requests).await;
         for (part, is_confirmed) in others.into_iter().zip(answers) {
@@ -169,12 +180,14 @@ impl ProofExchange {
                 return Err(RpcError::new(ErrorKind::NotYet, text));
             }
         }
-        self.in_turn(|| self.store.keep_proof(checked)).await
+        self.one_at_a_time(|| self.store.keep_proof(checked)).await
     }
 
-    /// Whether the replicas in a part of a `Join` have that part's proof. Without this check, a
-    /// stranger could join a proof that they have never seen or have refused. They could not accept
-    /// any proof above it.
+    /// Whether the replicas inside `part`, one part of `join`, hold that part's proof.
+    ///
+    /// Without this check, an attacker could build a `Join` on a proof that those replicas have
+    /// never seen or have refused. They would then be unable to accept any proof of a larger
+    /// triangle that builds on this `Join`.
     async fn is_confirmed(
         &self,
         join: &RoundProof,
@@ -199,11 +212,13 @@ impl ProofExchange {
             } else {
                 is_denied = true;
             }
-            if confirming.len() >= WITNESSES {
+            if confirming.len() >= CONFIRMING_SHARDS {
                 return Ok(true);
             }
         }
-        // A triangle that is down stands with the proof that was last joined.
+        // Too few shards have confirmed, perhaps because the whole part is down. Accept the part
+        // anyway if no shard has denied having its proof, and the proof is not new. It counts as
+        // not new if the `Join` that we already hold contains it, or if we hold no `Join` yet.
         let is_unchanged = self
             .store
             .held()?
@@ -212,18 +227,19 @@ impl ProofExchange {
         if is_unchanged && !is_denied {
             return Ok(true);
         }
-        // The other shards may be down or lie, but one replica's word is not enough.
+        // At most one shard has confirmed, and the others may be down or Byzantine. A single
+        // replica is not enough, so ask so many replicas of that shard that one of them is honest.
         let Some(&shard) = confirming.first() else { return Ok(false) };
         let check = |listing: Listing| has_it(listing).then_some(());
         Ok(self
             .forwarder
-            .ask_witnesses(shard, &request(), Enough::OneHonest, check)
+            .quorum_read(shard, &request(), Enough::OneHonest, check)
             .await?
             .has_enough())
     }
 
-    /// Some shards from all over a triangle. The first is at this node's own place in it, which
-    /// spreads the load.
+    /// Returns up to `CONTACTS` shards, spread evenly over `triangle`. The list starts at an offset
+    /// given by this node's own shard, so that different nodes contact different shards.
     fn contacts(&self, triangle: ShardAddress) -> Vec<ShardAddress> {
         let own = self.node.id().shard;
         let shards: Vec<ShardAddress> = triangle.shards(own.level()).collect();
@@ -231,17 +247,19 @@ impl ProofExchange {
         from_own_place.step_by(shards.len().div_ceil(CONTACTS).max(1)).copied().collect()
     }
 
-    /// Each attempt to connect to a dead shard takes seconds. With fewer than two connected shards
-    /// the order stays, or a single liar would always come first.
+    /// Moves the connected shards to the front, because each attempt to dial an unreachable shard
+    /// takes seconds. If fewer than two shards are connected, the order is kept. Otherwise a single
+    /// Byzantine shard could always come first.
     fn connected_first(&self, mut shards: Vec<ShardAddress>) -> Vec<ShardAddress> {
         let connected = self.node.view.peer_book.among(self.node.handle.swarm().connected());
         let is_connected = |shard: &ShardAddress| connected.keys().any(|node| node.shard == *shard);
-        if shards.iter().filter(|shard| is_connected(shard)).count() >= WITNESSES {
+        if shards.iter().filter(|shard| is_connected(shard)).count() >= CONFIRMING_SHARDS {
             shards.sort_by_key(|shard| !is_connected(shard));
         }
         shards
     }
 
+    /// Forwards a call to shards inside `triangle`, one after another until one is reachable.
     async fn forward_into<M: MethodDef>(
         &self,
         triangle: ShardAddress,
@@ -263,8 +281,10 @@ impl ProofExchange {
         ))
     }
 
-    /// A random connected replica in a triangle. Few connections leave the triangle of the own
-    /// `Step`, so such a triangle is drawn first.
+    /// Picks a random connected replica in `triangle`.
+    ///
+    /// It first draws one of the `Step` triangles, and then a replica in it. Most connections stay
+    /// within this node's own `Step` triangle, so a uniform draw would rarely leave it.
     fn neighbour(&self, triangle: ShardAddress) -> Option<NodeId> {
         let step_level = self.store.held().ok()?.tiling().step_level();
         let connected = self.node.view.peer_book.among(self.node.handle.swarm().connected());
@@ -296,6 +316,8 @@ impl ProofExchange {
         Ok(())
     }
 
+    /// Obtains the proof with `root` for `round`, if this node lacks it. The proof is fetched from
+    /// `other`, unless this node already holds it for another round.
     async fn pull_one(
         &self,
         other: NodeId,
@@ -321,7 +343,7 @@ impl ProofExchange {
         self.submit_triangle_proof(wire).await.map(drop)
     }
 
-    /// Asks others for newer proofs until the task is aborted.
+    /// Polls other replicas for newer proofs until the task is aborted.
     pub(crate) async fn keep_up(self: Arc<Self>) {
         tokio::time::sleep(ASK).await;
         let Ok(triangles) = block_in_place(|| self.store.held().map(|held| held.triangles()))

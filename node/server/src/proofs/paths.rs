@@ -1,5 +1,9 @@
-//! Proves parts of this shard's state: with its newest certified header, and with the newest global
-//! proof.
+//! Proves accounts, object state and payments of this shard.
+//!
+//! A reply can carry two proofs. One is against the shard's newest certified header. The other, the
+//! *light* proof, is for light clients: it is the newest recursive proof of the whole network,
+//! followed by a Merkle path from its root to the item. The *proven cut* is this shard's cut in
+//! that recursive proof.
 
 use super::store::ProofStore;
 use crate::convert;
@@ -37,7 +41,7 @@ fn place(top: &Top) -> light::Place {
     light::Place { header: top.header.clone(), siblings: top.siblings.clone() }
 }
 
-/// Makes proofs, and keeps what the last ones were made from.
+/// Builds proofs, and caches the tries from which the most recent ones were built.
 pub(crate) struct Paths {
     node: Node,
     store: Arc<ProofStore>,
@@ -89,7 +93,8 @@ impl Paths {
         Ok(schema::StatePartsReply { parts: parts.map(|parts| HexBytes(parts.to_bytes())) })
     }
 
-    /// The newest proof with an account's path; `None` if the proven cut is no longer in memory.
+    /// Builds the light proof of an account. Returns `None` if nothing is proven yet, or the proven
+    /// cut is no longer in memory.
     async fn light(&self, address: Address) -> Option<Vec<u8>> {
         let top = self.store.top().ok()?;
         let (file, place, epoch) =
@@ -100,8 +105,8 @@ impl Paths {
         Some([file, path].concat())
     }
 
-    /// The newest proof with the path of a value in an object's state; `None` if the state of the
-    /// proven cut is no longer known.
+    /// Builds the light proof of a value in an object's state. Returns `None` if nothing is proven
+    /// yet, or the state of the proven cut is no longer known.
     async fn light_object(&self, object: Address, key: Vec<u8>) -> Option<Vec<u8>> {
         let top = self.store.top().ok()?;
         let (file, place, epoch) =
@@ -113,7 +118,8 @@ impl Paths {
         Some([file, path].concat())
     }
 
-    /// The newest proof with the path of a payment of this shard.
+    /// Builds the light proof of a payment of this shard: the newest global proof, and the path to
+    /// the payment.
     ///
     /// # Errors
     /// [`ErrorKind::NotYet`] if no proof covers its epoch, or the proven cut is no longer in
@@ -158,7 +164,8 @@ impl Paths {
                 .prove(&payment.payment.slot(), &StoredHistory::new(&reader, proven))
                 .ok()?;
             let path = light::payment(&place, &parts, payment, &proof)?;
-            // Rows may be missing if this node has not executed the epoch itself.
+            // Verify the path before returning it, because rows may be missing if this node has not
+            // executed the epoch itself.
             smt_verify::verify_path(&path, top.global.root().as_bytes()).is_ok().then_some(path)
         };
         let missing = || {
@@ -185,6 +192,8 @@ impl Paths {
         Some(found)
     }
 
+    /// Returns the trie of the shard's accounts in the cut of `epoch`, or `None` if that cut is no
+    /// longer in memory. The last trie built is cached.
     async fn accounts_at(&self, epoch: Epoch) -> Option<Arc<CutTrie>> {
         if let Some((_, trie)) = lock(&self.accounts).as_ref().filter(|(kept, _)| *kept == epoch) {
             return Some(trie.clone());

@@ -1,10 +1,14 @@
-//! Serves global cuts, triangle by triangle, the headers that they are made of, and the hand-overs
-//! and links between headers.
+//! Serves global cuts, triangle by triangle, and the shard headers that they are made of. It also
+//! serves *hand-overs*, which prove a change of committee, and *links*, which prove that one header
+//! of a shard descends from another.
 //!
-//! A replica knows the triangles that contain it. To reach another one, the node walks down from a
-//! known triangle. It requests the three parts of the next triangle from replicas inside it, and
-//! accepts them once two replicas agree and the parts combine to the known summary. An accepted
-//! result never changes, so it is cached.
+//! The global cut is computed in *rounds*. In each round, a replica *folds* (combines) the
+//! summaries of a triangle's three parts into the triangle's summary, for every triangle that
+//! contains it.
+//!
+//! To reach any other triangle, the node walks down from a known one. It requests the three parts
+//! of the next triangle from replicas inside it, and accepts them once two replicas agree and the
+//! parts fold to the known summary. An accepted result never changes, so it is cached.
 
 use crate::convert;
 use crate::forwarder::{Enough, Forwarder, Request, shuffled};
@@ -28,14 +32,14 @@ use smt_types::{Canonical as _, Epoch, RealChecker, ShardAddress, SnapshotHeader
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Longest canonical summary: nine levels.
+/// The maximum length of an encoded summary, in bytes. It suffices for nine levels.
 const SUMMARY_BYTES_MAX: usize = 1024;
 
-/// A round that ended this long ago is *old*: a replica that has fetched its state since may lack
-/// its headers. Microseconds.
+/// The time after its end, in microseconds, from which a round counts as *old*. A replica that has
+/// synced its state since then may lack that round's headers.
 const OLD_ROUND_US: u64 = 30_000_000;
 
-/// Shards of a triangle that are asked for its parts.
+/// The number of a triangle's shards that are asked for its parts.
 const ASKED_MAX: usize = 3;
 
 fn part(summary: &Summary) -> schema::Part {
@@ -75,7 +79,8 @@ fn triangle(params: &schema::GlobalCutQuery, level: u8) -> Result<ShardAddress, 
     }
 }
 
-/// The parts of a reply, if they make a triangle.
+/// Decodes the three parts in a reply and folds them. Returns `None` if they do not form a
+/// triangle.
 fn fold_of(reply: &schema::GlobalCut) -> Option<Fold> {
     let parts =
         reply.parts.iter().map(|part| Summary::from_bytes(&part.record.0, SUMMARY_BYTES_MAX).ok());
@@ -118,7 +123,7 @@ impl Snapshots {
         })
     }
 
-    /// A triangle in a round, if this replica has folded it.
+    /// Returns a triangle's summary and parts in a round, if this replica has folded them itself.
     pub(crate) async fn get_global_cut(
         &self,
         params: schema::GlobalCutQuery,
@@ -127,10 +132,15 @@ impl Snapshots {
         Ok(self.cut_reply(&self.known(&params, triangle)?))
     }
 
-    /// The newest certified header of a shard here that was stamped before a round ended. Of the
-    /// own shard, `None` while another one may be on its way, or this node may have missed it. A
-    /// shard that has stopped stands with its last one, and one whose time is ahead with the header
-    /// that this replica has folded.
+    /// Returns the header that represents `shard` in `round`. Normally that is the newest certified
+    /// header known here whose stamp is not after the round's end. So a shard that has stopped is
+    /// represented by its last header.
+    ///
+    /// If a shard's time is ahead, its stamps do not tell the round. The result is then the header
+    /// that this replica has itself used for the round's summary.
+    ///
+    /// For this node's own shard, returns `None` while a later header of the round may still
+    /// arrive, or this node may have missed one.
     pub(crate) fn snapshot_of_round(
         &self,
         shard: ShardAddress,
@@ -144,14 +154,15 @@ impl Snapshots {
         let end_us = self.node.handle.folded().end_us(round);
         let is_own = shard == self.node.id().shard;
         let newest = || stored::newest_of(&reader, shard).map_or(0, |epoch| epoch.0);
-        // Stamps ascend with epochs.
+        // Timestamps increase with epochs, so a binary search finds the header.
         let (mut found, mut first, mut last) =
             (None, 0, if is_own { self.node.handle.status().epoch } else { newest() });
         while first <= last {
             let middle = first.midpoint(last);
             match from(middle).filter(|certified| certified.header.dense.time_us <= end_us) {
                 Some(certified) => {
-                    // Another shard can sign any epoch, even the last one.
+                    // A Byzantine shard can sign a header for any epoch, even the highest possible
+                    // one, which has no successor.
                     let Some(next) = certified.header.epoch.next() else { return Some(certified) };
                     (first, found) = (next.0, Some(certified));
                 }
@@ -161,7 +172,9 @@ impl Snapshots {
         }
         let patience_us =
             u64::from(self.node.view.genesis.epoch_ms).saturating_mul(2_000).max(1_000_000);
-        // Others are asked only when the shard itself does not answer.
+        // For our own shard, the header counts as the round's last only once a later header exists
+        // or we have waited long enough. For another shard we return what we have, because we are
+        // asked only when that shard itself does not answer.
         let has_waited = || {
             self.node.view.clock.now() > end_us.saturating_add(patience_us)
                 && self.node.behind().is_none()
@@ -175,7 +188,8 @@ impl Snapshots {
         found.filter(|_| is_settled)
     }
 
-    /// A triangle in a round, found by walking down from one that this replica has folded.
+    /// Returns any triangle's summary and parts in a round, by walking down from a triangle that
+    /// this replica has folded.
     pub(crate) async fn global_cut(
         &self,
         params: schema::GlobalCutQuery,
@@ -186,7 +200,8 @@ impl Snapshots {
         let start =
             above.into_iter().find(|above| is_in(&own.shard, above)).unwrap_or(ShardAddress::ROOT);
         let mut fold = if own.is_follower() {
-            // It takes no part in the hierarchy, and believes its shard's replicas.
+            // A follower takes no part in the hierarchy, so it trusts its shard's replicas for the
+            // starting triangle.
             let query = schema::GlobalCutQuery { triangle: Some(start.into()), ..params };
             let reply = self.forwarder.forward::<GetGlobalCut>(own.shard, &query).await?;
             match fold_of(&reply) {
@@ -194,7 +209,8 @@ impl Snapshots {
                 _ => return Ok(reply),
             }
         } else {
-            // A replica that is cut off goes on folding rounds, with its old header in them.
+            // Refuse if this replica is behind. A replica that has lost contact with its shard
+            // still computes a summary for each round, but from an outdated header.
             self.node.check_fresh()?;
             self.known(&params, start)?
         };
@@ -208,8 +224,9 @@ impl Snapshots {
         Ok(self.cut_reply(&fold))
     }
 
-    /// The parts of a triangle whose summary is known: those that fold to it, and that replicas of
-    /// two shards serve. One alone could move money from one part to another.
+    /// Fetches the three parts of a triangle whose summary is known. The parts must fold to that
+    /// summary. In addition, replicas of two shards must agree on them, because a single replica
+    /// could shift money from one part to another without changing the summary.
     async fn parts_of(&self, summary: &Summary) -> Result<Fold, RpcError> {
         let folded = self.node.handle.folded();
         let fits = |(known, _): &Fold| known.is_same_state(summary);
@@ -221,7 +238,7 @@ impl Snapshots {
             triangle: Some(summary.triangle.into()),
         };
         let shards: Vec<ShardAddress> = summary.triangle.shards(self.node.level()).collect();
-        // One of each of its parts: a whole part may be silent.
+        // Ask one shard in each of the three parts, because a whole part may be silent.
         let stride = shards.len().checked_div(ASKED_MAX).unwrap_or(1).max(1);
         let mut served: Vec<Fold> = Vec::new();
         let mut why = RpcError::new(
@@ -247,9 +264,11 @@ impl Snapshots {
         Err(why)
     }
 
-    /// A shard's header in a round or epoch. If the shard does not answer, others serve what they
-    /// have: those of its triad, then those of its district, which may have dealt with it. One
-    /// honest answer is enough.
+    /// Returns a shard's header of a round or an epoch.
+    ///
+    /// If the shard does not answer, other shards are asked for their copies: first the two others
+    /// of its smallest triangle, then the rest of its district, which may have exchanged credits
+    /// with it. One honest answer is enough, because headers are signed.
     pub(crate) async fn snapshot(
         &self,
         params: schema::SnapshotQuery,
@@ -258,14 +277,15 @@ impl Snapshots {
         if let Some(found) = self.of_old_round(shard, &params).await {
             return Ok(found);
         }
-        // A follower folds no rounds, so it cannot tell which header belongs to one while its
-        // shard's time is ahead.
+        // Answer locally if we can. A follower finds a round's header only by its stamp, because it
+        // computes no summaries. So it cannot answer for a round while its shard's time is ahead.
         if self.node.is_replica_of(shard)
             || (self.node.is_in(shard) && (params.round.is_none() || !self.node.is_time_ahead()))
         {
             return self.node.guard::<GetSnapshot>(self.get_snapshot(params)).await;
         }
-        // Genesis headers are known everywhere, and others may have been seen here.
+        // Check the local store first: every node knows the genesis headers, and this node may have
+        // received the requested one.
         if let Some(seen) =
             params.epoch.and_then(|epoch| self.node.certified(shard, Epoch(epoch.0)))
         {
@@ -291,8 +311,8 @@ impl Snapshots {
         Err(error)
     }
 
-    /// Asks the shard itself. Nothing proves that a header is the last of its round, so the newest
-    /// of several replicas counts.
+    /// Requests a header from the shard's own replicas. Nothing proves that a header is the last of
+    /// its round, so for a round several replicas are asked, and the newest header wins.
     async fn ask_for_snapshot(
         &self,
         shard: ShardAddress,
@@ -305,7 +325,7 @@ impl Snapshots {
             self.is_valid(shard, params, &snapshot).then_some(snapshot)
         };
         let request = Request::of::<GetSnapshot>(params);
-        let served = self.forwarder.ask_witnesses(shard, &request, Enough::OneHonest, check);
+        let served = self.forwarder.quorum_read(shard, &request, Enough::OneHonest, check);
         served.await?.best(|snapshot| snapshot.epoch.0).map_err(|error| match error.kind {
             ErrorKind::NotYet | ErrorKind::ShardUnavailable => error,
             _ => {
@@ -316,8 +336,9 @@ impl Snapshots {
         })
     }
 
-    /// Whether a reply's header is certified, and not from after the round that was asked for, as
-    /// far as its stamp tells.
+    /// Whether a reply's header is certified, and was not stamped after the requested round. A
+    /// stamp that is far ahead of our clock is accepted too. It means that the shard's time is
+    /// ahead, and then the stamp tells nothing about the round.
     fn is_valid(
         &self,
         shard: ShardAddress,
@@ -332,8 +353,8 @@ impl Snapshots {
         })
     }
 
-    /// A shard's header in an old round, such as a proof round: the newest that any of its replicas
-    /// serves.
+    /// If the request names an old round, as a prover's does, asks all replicas of the shard and
+    /// returns the newest valid header. Returns `None` for any other request.
     async fn of_old_round(
         &self,
         shard: ShardAddress,
@@ -359,7 +380,8 @@ impl Snapshots {
             .max_by_key(|snapshot| snapshot.epoch.0)
     }
 
-    /// A shard's hand-overs. Its own replicas learn of a new one first.
+    /// Returns a shard's hand-overs. For another shard it asks that shard's replicas, because they
+    /// learn of a new hand-over first, and falls back to the ones known here.
     pub(crate) async fn hand_overs(
         &self,
         params: schema::HandOversQuery,
@@ -377,8 +399,8 @@ impl Snapshots {
             .unwrap_or(known))
     }
 
-    /// The known hand-overs of a shard and the later ones in `served`; `None` if one of those is
-    /// false.
+    /// Extends the known hand-overs of `shard` with the later ones in `served`. Returns `None` if
+    /// one of those is invalid.
     fn continued(
         &self,
         shard: ShardAddress,
@@ -437,8 +459,9 @@ impl Snapshots {
         })
     }
 
-    /// A shard's header as this replica has it. Of other shards it has those of its triad, and
-    /// those with whose credits it has dealt.
+    /// Returns a shard's header from this node's own store. Besides its own shard's headers, a
+    /// replica has those of the other shards in its smallest triangle, and those that came with
+    /// credits that it has handled.
     pub(crate) async fn get_snapshot(
         &self,
         params: schema::SnapshotQuery,
@@ -467,8 +490,8 @@ impl Snapshots {
         Ok(convert::snapshot(&certified.ok_or_else(missing)?))
     }
 
-    /// A link from any replica of the shard that can make it. One that has fetched its state lacks
-    /// the history before that.
+    /// Returns a link from any replica of the shard that can build it. Not every replica can,
+    /// because one that has synced its state lacks the history before that.
     pub(crate) async fn link(&self, params: schema::LinkQuery) -> Result<schema::Link, RpcError> {
         let shard = self.node.shard(&params.shard)?;
         let mut answer = match self.node.is_in(shard) {
@@ -478,8 +501,8 @@ impl Snapshots {
                 format!("no replica of shard {shard} answers"),
             )),
         };
-        // Only the reader can check a link. If a replica lies, the reader's next request reaches
-        // another one.
+        // Only the client can verify a link. So ask the replicas in random order: if one returns a
+        // false link, the client's next request can reach another.
         self.node.handle.visits.reach(shard).await;
         let replicas = self.node.view.network.seats(shard);
         for node in shuffled(replicas.collect()) {
@@ -487,7 +510,8 @@ impl Snapshots {
                 break;
             }
             match self.forwarder.ask_replica(node, &Request::of::<GetLink>(&params)).await {
-                // The error of a replica that has answered says more.
+                // Keep the previous error, because the error of a replica that did answer is more
+                // informative.
                 Err(error) if error.kind == ErrorKind::ShardUnavailable => {}
                 other => answer = other,
             }

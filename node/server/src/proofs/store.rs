@@ -1,9 +1,15 @@
-//! Verifies and stores the proofs of this node's triangles.
+//! Verifies and stores the proofs of the triangles that contain this node. The lowest proof, a
+//! `Step`, covers the headers of a small triangle. Each proof above it joins the proofs of a
+//! triangle's three parts, up to the *global* proof of the whole network.
 //!
-//! [`Held`] decides which proofs are kept. This module adds what needs keys or the store: the proof
-//! must verify, and no header in it may contradict what the node knows
+//! [`Held`] decides which proofs are kept. This module adds the checks that need keys or the store:
+//! the proof must verify, and no header in it may contradict what the node knows
 //! ([`ProofStore::check_header`]). The newest global proof is stored in a file, with the proofs
 //! below it.
+//!
+//! A node fetches no headers for this check, and relies on the proof for the headers of distant
+//! shards. Nor does it compare proofs with the summaries of the global cut, because no committee
+//! certifies summaries and a follower has none.
 
 use crate::lock;
 use crate::node::Node;
@@ -22,21 +28,22 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
-/// Name of the file in the state directory: replies of `smt_getTriangleProof`, from the `Step` up
-/// to the root.
+/// The name of the proofs' file in the state directory. It contains replies of
+/// `smt_getTriangleProof`, from the `Step` up to the root.
 const FILE: &str = "proven.json";
-/// Longest such file. In the highest network it has some 80 KB.
+/// The maximum size of the proofs' file, in bytes. In a network with the most levels, the file has
+/// about 80 KB.
 const FILE_BYTES_MAX: usize = 1 << 20;
 
-/// A shard of the own triad counts as silent when its newest header is this many epochs old, and at
-/// least [`SILENCE_US_MIN`].
+/// A shard in this node's smallest triangle counts as silent once its newest header is this many
+/// epochs old, and at least [`SILENCE_US_MIN`] microseconds old.
 const SILENT_EPOCHS: u64 = 10;
 const SILENCE_US_MIN: u64 = 10_000_000;
 
 /// The proofs that this node holds.
 pub(crate) struct ProofStore {
     node: Node,
-    /// `None` on a network without proofs.
+    /// The proofs that are kept, or `None` on a network without proofs.
     held: OnceLock<Option<Mutex<Held>>>,
     light_key: OnceLock<Option<LightKey>>,
     origin: OnceLock<Origin>,
@@ -68,10 +75,11 @@ impl ProofStore {
         *submitted = (submitted.0.saturating_add(1), Some(self.node.view.clock.now()));
     }
 
-    /// `None` on a network without proofs. Checking a network's own key takes far too long to do it
-    /// for each request.
+    /// Returns the light client's verifying key, or `None` on a network without proofs. The key is
+    /// cached, because checking a network's own key takes far too long to repeat for each request.
     pub(crate) fn light_key(&self) -> Option<&LightKey> {
-        // With an invalid key there would be no genesis hash and no replica.
+        // The error can be ignored: with an invalid key, the genesis would have no hash and this
+        // replica could not have started.
         self.light_key.get_or_init(|| LightKey::of(&self.node.view.genesis).ok().flatten()).as_ref()
     }
 
@@ -110,7 +118,7 @@ impl ProofStore {
         Some(lock(self.held.get()?.as_ref()?).top()?.header.epoch)
     }
 
-    /// A global proof as light clients read it.
+    /// Encodes a global proof in the format that light clients read.
     pub(crate) fn proof_file(&self, top: &Top) -> Result<Vec<u8>, RpcError> {
         let keys = self.keys()?;
         let origin = self.origin.get_or_init(|| Origin {
@@ -182,8 +190,9 @@ impl ProofStore {
         }
     }
 
-    /// Reads and checks a proof; `None` if it is not news. Takes some 3 ms for it and for each
-    /// part, and half a millisecond per header.
+    /// Decodes and verifies a proof. Returns `None` without verifying it if this node has no use
+    /// for it. Verification takes about 3 ms for the proof and for each of its parts, and half a
+    /// millisecond per header.
     ///
     /// # Errors
     /// [`ErrorKind::InvalidParams`] if it is invalid, or contradicts what this node knows;
@@ -199,7 +208,9 @@ impl ProofStore {
         if !self.held()?.wants(&offered, self.node.view.clock.now()).map_err(refused)? {
             return Ok(None);
         }
-        // The parts' origins hash to the triangle's, which was just compared with genesis.
+        // Verify each proof against the *origin* that it claims, which is the genesis root of its
+        // triangle. These claims can be trusted: the origins of the parts hash to the origin of the
+        // whole triangle, and that was compared with our genesis above.
         let is_invalid = |proof: &&TriangleProof| !keys.verify(proof, &proof.claim.origin);
         if let Some(invalid) = [&offered.proof].into_iter().chain(offered.parts()).find(is_invalid)
         {
@@ -213,7 +224,8 @@ impl ProofStore {
         Ok(Some(offered))
     }
 
-    /// Keeps a checked proof, unless a newer one has come meanwhile. Returns whether it does.
+    /// Stores a verified proof, unless a newer one has arrived in the meantime. Returns whether it
+    /// was stored.
     pub(crate) fn keep_proof(&self, checked: &RoundProof) -> Result<bool, RpcError> {
         let is_taken = self.held()?.take(checked, self.node.view.clock.now()).map_err(refused)?;
         if is_taken && checked.triangle() == ShardAddress::ROOT {
@@ -232,12 +244,15 @@ impl ProofStore {
         Ok(is_taken)
     }
 
-    /// Compares a proven header with what this node knows of its shard. The circuit does not know
-    /// which committees have closed, or what else a committee has signed. So leaked or dishonest
-    /// keys could prove a header from which no further proof can start.
+    /// Checks that a header in a proof does not contradict what this node knows of the header's
+    /// shard.
+    ///
+    /// The circuit does not know which committees have been replaced, or which other headers a
+    /// committee has signed. So an attacker with leaked or dishonest keys could prove a false
+    /// header. If we kept that proof, no proof of the shard's real headers could continue from it.
     ///
     /// A node knows the committees of all shards, but stores only some headers of shards outside
-    /// its triad. A header that it has no reason to expect is accepted on the strength of the
+    /// its smallest triangle. If it has no reason to expect a copy of the header, it relies on the
     /// proof.
     fn check_header(&self, header: &SnapshotHeader) -> Result<(), RpcError> {
         let (shard, epoch) = (header.shard, header.epoch);
@@ -271,9 +286,12 @@ impl ProofStore {
         }
         let Some(succession) = self.node.view.roster.of(shard) else { return contradicts() };
         let last = succession.hand_over_after(epoch).map(|hand_over| &hand_over.header);
-        if header.is_of(succession.at(epoch))
-            && last.filter(|last| last.epoch == epoch) == header.is_closing().then_some(header)
-        {
+        let names_known_committee = header.is_of(succession.at(epoch));
+        // If we know a hand-over for this epoch, the header must be that hand-over's closing
+        // header. Otherwise it must not be a closing header.
+        let agrees_on_closing =
+            last.filter(|last| last.epoch == epoch) == header.is_closing().then_some(header);
+        if names_known_committee && agrees_on_closing {
             return Ok(());
         }
         if last.is_some()
@@ -281,7 +299,8 @@ impl ProofStore {
         {
             return contradicts();
         }
-        // This makes the node ask the shard's replicas for their hand-overs.
+        // Reporting an unknown signer makes the node request the shard's hand-overs from its
+        // replicas.
         for (node, _) in
             self.node.view.peer_book.all().into_iter().filter(|(node, _)| node.shard == shard)
         {
@@ -293,10 +312,12 @@ impl ProofStore {
         Err(RpcError::new(ErrorKind::NotYet, text))
     }
 
-    /// Whether the newest headers of a shard reach this node: those of its own shard, and for a
-    /// replica those of its triad. A silent shard is not waited for, because nobody repeats its
-    /// last header for a replica that has missed it. Nor is one whose time is far ahead, because
-    /// its stamps do not show whether it is silent.
+    /// Whether this node can expect to receive the newest headers of `shard`. That holds for its
+    /// own shard and, on a replica, for the other shards of its smallest triangle.
+    ///
+    /// There are two exceptions among those other shards. A silent shard's last header is never
+    /// resent to a replica that has missed it. And if a shard's time is far ahead, its timestamps
+    /// do not reveal whether it is silent.
     fn expects_headers(&self, shard: ShardAddress) -> bool {
         let node = self.node.id();
         if shard == node.shard || node.is_follower() || shard.parent() != node.shard.parent() {
@@ -315,7 +336,7 @@ impl ProofStore {
         self.node.handle.store().dir().join(FILE)
     }
 
-    /// Reads the stored proofs.
+    /// Loads and verifies the proofs that were stored before the last restart.
     pub(crate) fn restore_proof(&self) {
         let stored = match durable::read(&self.proven_file(), FILE_BYTES_MAX) {
             Ok(bytes) => serde_json::from_slice::<Vec<schema::TriangleProof>>(&bytes)

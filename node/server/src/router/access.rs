@@ -1,7 +1,12 @@
-//! Enforces the [`Audience`](smt_api::access::Audience) of each method on a closed network.
+//! Enforces the [`Audience`](smt_api::access::Audience) of each method on a closed network, where
+//! only an object's owner may see its state and operations. The *viewer* is the key that the client
+//! has logged in with.
 //!
-//! The replica that has the data decides, so a forwarded call meets the same checks as a direct
-//! one. `docs/concepts/privacy.md` states the rules for users.
+//! The replica that has the data makes the decision, so a forwarded call passes the same checks as
+//! a direct one. `docs/concepts/privacy.md` states the rules for users.
+//!
+//! The replica trusts a forwarding node's claim of who has logged in, because such a node could
+//! fetch the whole state anyway.
 
 use crate::context;
 use crate::node::Node;
@@ -15,7 +20,7 @@ use smt_types::Address;
 
 /// The checks of a method on a closed network.
 pub(super) trait Access: MethodDef {
-    /// The object whose owner alone may call it, if there is one.
+    /// Returns the object that the viewer must own to call this method, if there is one.
     fn owned(_: &Self::Params) -> Option<&AddressText> {
         None
     }
@@ -39,8 +44,9 @@ macro_rules! checks {
     };
     (SoleOwner) => {
         checks!(owned);
-        // This is checked afterwards, because the answer may be of a newer state than the request
-        // has met.
+        // Check that the viewer owns all objects of the shard only after the answer has been built.
+        // The answer may come from a newer state, with objects that did not exist when the request
+        // arrived.
         fn screen(node: &Node, _: &mut Self::Reply) -> Result<(), RpcError> {
             check_sole_owner(node)
         }
@@ -71,7 +77,7 @@ pub(super) fn logged_in() -> Result<Address, RpcError> {
     context::viewer().ok_or_else(|| RpcError::new(ErrorKind::LoginRequired, text))
 }
 
-/// Refuses all viewers but `owner`. Built-in objects have none.
+/// Refuses every viewer except `owner`. Built-in objects have no owner, so everybody is refused.
 pub(crate) fn check_owner(owner: Option<Address>) -> Result<(), RpcError> {
     let text = match owner {
         None => {
@@ -99,7 +105,7 @@ fn check_sole_owner(node: &Node) -> Result<(), RpcError> {
 }
 
 /// Whether the viewer owns an object of this shard.
-fn is_viewers(node: &Node, object: &AddressText) -> bool {
+fn viewer_owns(node: &Node, object: &AddressText) -> bool {
     let instance = || node.handle.live_objects().ok()?.instance(&node.address(object).ok()?);
     instance().is_some_and(|instance| Some(instance.owner) == context::viewer())
 }
@@ -113,7 +119,7 @@ trait Redact {
 impl Redact for OperationRecord {
     fn redact(&mut self, node: &Node) -> Result<(), RpcError> {
         let viewer = logged_in()?;
-        if !is_viewers(node, &self.object) {
+        if !viewer_owns(node, &self.object) {
             if node.address(&self.caller)? != viewer {
                 return Err(RpcError::new(
                     ErrorKind::UnknownOperation,
@@ -123,13 +129,14 @@ impl Redact for OperationRecord {
             self.log = None;
         }
         // The operation may have called objects of other owners.
-        retain(&mut self.events, |event| is_viewers(node, &event.object));
-        retain(&mut self.sent, |sent| is_viewers(node, &sent.from));
+        retain(&mut self.events, |event| viewer_owns(node, &event.object));
+        retain(&mut self.sent, |sent| viewer_owns(node, &sent.from));
         Ok(())
     }
 }
 
-/// An empty list would tell that something was removed.
+/// Filters `list`, and sets it to `None` if nothing is left. An empty list would reveal that
+/// something was removed.
 fn retain<T>(list: &mut Option<Vec<T>>, is_kept: impl Fn(&T) -> bool) {
     list.iter_mut().for_each(|items| items.retain(&is_kept));
     list.take_if(|items| items.is_empty());
@@ -142,10 +149,11 @@ impl Redact for schema::Operations {
 }
 
 impl Redact for schema::Replayed {
-    /// The ledger lists only the entries of the operation's own object.
+    /// The state entries that the operation has touched need no redaction, because the ledger lists
+    /// only those of the operation's own object.
     fn redact(&mut self, node: &Node) -> Result<(), RpcError> {
-        // The fuel is that of the whole operation, and would show what other owners' objects have
-        // done in it.
+        // Refuse to replay a nested call. Its fuel is that of the whole operation, which would
+        // reveal what other owners' objects have done in it.
         if self.operation.origin == schema::Origin::Call {
             let text =
                 "this network is closed, so replay the operation at the object where it began";
@@ -156,7 +164,8 @@ impl Redact for schema::Replayed {
 }
 
 impl Redact for schema::EpochRows {
-    /// A page without the operations of other owners would look complete, so nobody gets one.
+    /// Refuses every viewer, because a page without the operations of other owners would wrongly
+    /// look complete.
     fn redact(&mut self, _: &Node) -> Result<(), RpcError> {
         let text = "this network is closed, so only its operators may see everything: they export \
                     it with `smt-node archive export`";
@@ -177,7 +186,8 @@ impl Redact for schema::ScheduledCalls {
 }
 
 impl Redact for schema::Activity {
-    /// The same for owners, because all viewers share the answer for the whole network.
+    /// Removes all operations and objects, even for their owners, because all viewers share one
+    /// cached answer for the whole network.
     fn redact(&mut self, _: &Node) -> Result<(), RpcError> {
         let Self {
             operations,
@@ -191,7 +201,8 @@ impl Redact for schema::Activity {
         } = self;
         operations.clear();
         objects.clear();
-        // In a quiet shard they are those of a single call, and show which branch it has taken.
+        // Remove the shards' totals of fuel and bytes too. In a quiet shard they may stem from a
+        // single call, and would reveal which branch of its program that call has taken.
         shards.iter_mut().for_each(|shard| (shard.fuel, shard.bytes) = (None, None));
         Ok(())
     }
@@ -199,7 +210,8 @@ impl Redact for schema::Activity {
 
 impl Redact for schema::ObjectInfo {
     fn redact(&mut self, node: &Node) -> Result<(), RpcError> {
-        // Every field is named, so that a new one needs a decision.
+        // Name every field, so that adding one fails to compile until somebody decides who may see
+        // it.
         let Self {
             object,
             upgrade_error,
@@ -214,7 +226,7 @@ impl Redact for schema::ObjectInfo {
             owner: _,
             upgrade: _,
         } = self;
-        if !is_viewers(node, object) {
+        if !viewer_owns(node, object) {
             (*upgrade_error, *schedule_error, *failed_replies) = (None, None, None);
         }
         Ok(())
@@ -222,7 +234,8 @@ impl Redact for schema::ObjectInfo {
 }
 
 impl Redact for schema::Evidence {
-    /// The header of a log entry reveals the seeds of its calls.
+    /// Removes the signed records, because they may contain the header of a log entry, which
+    /// reveals the random seeds of its calls.
     fn redact(&mut self, _: &Node) -> Result<(), RpcError> {
         self.records.iter_mut().for_each(|evidence| evidence.record.0.clear());
         Ok(())

@@ -1,8 +1,12 @@
-//! `smt_getActivity` and `smt_getTiming`.
+//! Serves `smt_getActivity` and `smt_getTiming`, which report recent throughput and latency.
 //!
-//! The node that is called asks one replica of each shard of its district. That one knows the
-//! shard's rates, operations and objects. It asks its committee for the payments, because only a
-//! payment's gateway has measured it. Each level reuses its answer for half a second.
+//! Activity is collected on three levels, each of which caches its answer for half a second:
+//!
+//! 1. The node that the client calls asks one replica of each shard in its district.
+//! 2. That replica knows its shard's rates, operations and objects. It asks the rest of its
+//!    committee for recent payments.
+//! 3. Each of those replicas reports the payments for which it was the gateway, because only the
+//!    gateway has measured a payment's latency.
 
 mod merge;
 mod objects;
@@ -33,7 +37,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::block_in_place;
 
-/// Time limit for another replica of the committee.
+/// The time limit for requesting the measured payments from another replica of the committee.
 pub(crate) const GATEWAY: Duration = Duration::from_millis(800);
 
 /// Time limit for a shard, after which it counts as silent.
@@ -71,7 +75,8 @@ impl Monitor {
         }
     }
 
-    /// The activity of the own district. `of_shard` must give every viewer the same.
+    /// Returns the activity of this node's district. The result is cached for all clients, so
+    /// `of_shard` must not depend on who is logged in.
     pub(crate) async fn network_activity<F>(&self, of_shard: impl Fn(ShardAddress) -> F) -> Activity
     where
         F: Future<Output = Result<Activity, RpcError>>,
@@ -112,7 +117,8 @@ impl Monitor {
         let answers = join_all(
             others.map(|replica| self.forwarder.ask_replica(NodeId { replica, ..me }, &request)),
         );
-        // They speak only of payments.
+        // Take only the series and the payments from the other replicas' answers, and ignore
+        // anything else that they contain.
         let timed = |Activity { series, payments, .. }| Activity {
             series,
             payments,
@@ -152,7 +158,8 @@ impl Monitor {
         }
     }
 
-    /// The shard's rates since this replica has started.
+    /// Returns the shard's recent rates of payments and operations, leaving out the time before
+    /// this replica started.
     fn rates(&self, now_us: u64) -> Activity {
         let (recent, started_us) = (
             &self.node.handle.events.recent,
@@ -210,7 +217,8 @@ impl Monitor {
                 payer: address_text(&payment.payer.address(), hrp),
                 payee: address_text(&payment.payee, hrp),
                 amount: Decimal(payment.amount.0),
-                // The stamp is later only if the shard's time is ahead.
+                // The batch's timestamp is later than our own measurement only if the shard's time
+                // is ahead. Use the earlier of the two.
                 time_us: Decimal(batch.header.dense.time_us.min(timed.time_us)),
                 final_us: Decimal(timed.final_us),
             })

@@ -1,10 +1,12 @@
 //! Logs what an operator needs to know: each change of readiness, peers, signing seats and
-//! sequencer, and the progress of each minute.
+//! sequencer, and a progress line every minute.
 //!
-//! A task of its own compares the node's state twice a second. So the log agrees with `status`, and
-//! a peer that connects and disconnects all the time cannot flood it.
+//! A separate task polls the node's state twice a second, and logs the differences. So the log
+//! agrees with the `status` command, and a peer that keeps connecting and disconnecting cannot
+//! flood it.
 
-use super::{Status, signing};
+use super::Status;
+use crate::signing;
 use smt_api::schema::Readiness;
 use smt_api::stage::Stage;
 use smt_types::message::NodeId;
@@ -20,7 +22,7 @@ const INTERVAL: Duration = Duration::from_millis(500);
 /// The time between two lines of progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(60);
 
-/// What the log has said so far.
+/// The state that was last logged, to which the current state is compared.
 struct Logged {
     readiness: Option<Readiness>,
     peers: BTreeSet<NodeId>,
@@ -28,11 +30,11 @@ struct Logged {
     sequencer: Option<u8>,
     /// The time of the last line of progress.
     progress_at: Instant,
-    /// The number of final payments at that time.
+    /// The total number of final payments at the last progress line.
     payments: u64,
 }
 
-/// Runs until it is aborted.
+/// Logs the changes of the node's state until the task is aborted.
 pub(crate) async fn log(status: Arc<Status>) {
     let (peers, silent_seats) = Default::default();
     let mut logged = Logged {
@@ -55,7 +57,8 @@ pub(crate) async fn log(status: Arc<Status>) {
 }
 
 impl Logged {
-    /// Covers the replicas that the node stays connected to. It visits others only for a query.
+    /// Logs new and lost connections to the replicas that this node stays connected to. Temporary
+    /// connections, which are made only for a query, are ignored.
     fn peers(&mut self, status: &Status) {
         let (view, node) = (&status.node.view, status.node.id());
         let partners = view.network.partners(node);
@@ -79,7 +82,8 @@ impl Logged {
 
     fn seats(&mut self, status: &Status) {
         let (node, signs) = (status.node.id(), status.signs());
-        // A seat has not had the time to sign if this node or the committee is new.
+        // Report no silent seats while this node or the committee is new, because the seats have
+        // not had time to sign yet.
         let silence_max_us = signing::silence_max_us(&status.node);
         let is_new = signs.pulse.uptime_us <= silence_max_us
             || signs.signing() == 0 && signs.behind.is_none();

@@ -1,5 +1,5 @@
-//! `smt_getGenesis`. No reply grows with the network: it has the committees of one district, or one
-//! part of a long file.
+//! Serves `smt_getGenesis`. The size of a reply does not grow with the network: it lists the
+//! committees of only one district, and a long genesis file is sent in parts.
 
 use crate::node::Node;
 use crate::proofs::store::ProofStore;
@@ -15,7 +15,7 @@ use std::sync::{Arc, OnceLock};
 pub(crate) struct GenesisFile {
     node: Node,
     proofs: Arc<ProofStore>,
-    /// The file and its digest, once a client has asked.
+    /// The encoded genesis file and its digest, computed on the first request.
     file: OnceLock<(Vec<u8>, Digest)>,
 }
 

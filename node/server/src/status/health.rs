@@ -1,7 +1,7 @@
 //! Derives a node's health from its state, with every reason why it is not ready.
 
-use super::signing::Signing;
 use crate::freshness::Behind;
+use crate::signing::Signing;
 use crate::tasks::disk::DISK_FREE_BYTES_MIN;
 use smt_api::backend::Health;
 use smt_api::schema::Readiness;
@@ -9,15 +9,16 @@ use smt_replica::Status;
 use smt_replica::gauges::Pulse;
 use smt_types::clock::MAX_DRIFT_US;
 
-/// From this number of epochs behind its peers, a replica counts as catching up. One or two behind
-/// are normal.
+/// A replica counts as catching up if it is more than this many epochs behind its peers. Being one
+/// or two epochs behind is normal.
 const BEHIND_MAX: u64 = 3;
 
-/// The core's thread updates its gauges twice per second, but committing a large cut to a slow disk
-/// may take seconds.
+/// The time without an update of its gauges, in microseconds, after which the core thread counts as
+/// hung. It normally updates them twice per second, but committing a large cut to a slow disk may
+/// take seconds.
 const SILENCE_MAX_US: u64 = 30_000_000;
 
-/// The facts for the judgement. Times are microseconds.
+/// The facts from which a node's health is derived. All times are in microseconds.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Signs {
     pub(crate) status: Status,
@@ -25,14 +26,14 @@ pub(crate) struct Signs {
     pub(crate) now_us: u64,
     /// How far the shard's time is ahead of the peers' clocks.
     pub(crate) time_ahead_us: u64,
-    /// Why reads are refused.
+    /// Why the node refuses reads, or `None` if its state is recent.
     pub(crate) behind: Option<Behind>,
     /// Number of connected replicas of the committee, including this one.
     pub(crate) reachable: usize,
     /// When each seat of the committee has last signed.
     pub(crate) seats: Vec<Signing>,
     pub(crate) quorum: usize,
-    /// Whether it is a follower, without a vote.
+    /// Whether this node is a follower, which has no vote.
     pub(crate) follows: bool,
     pub(crate) disk_free_bytes: Option<u64>,
 }
@@ -48,7 +49,7 @@ impl Signs {
         self.seats.iter().filter(|seat| seat.signs).count()
     }
 
-    /// All problems, the worst first; the worst determines the state.
+    /// Lists all problems, the worst first. The worst one determines the readiness.
     pub(crate) fn health(&self) -> Health {
         let status = &self.status;
         let mut found: Vec<(Readiness, String)> = Vec::new();
@@ -92,7 +93,8 @@ impl Signs {
             Readiness::CatchingUp,
             is_behind.then(|| format!("at least {behind} epochs behind its peers")),
         );
-        // A stopped thread reports that itself.
+        // A core thread that has stopped has its own reason above, so do not also report it as
+        // hung.
         let silence = if status.stopped.is_none() { self.silence_us() } else { 0 };
         let live = silence <= SILENCE_MAX_US;
         let why = || format!("the core's thread has not answered for {} s", silence / 1_000_000);
@@ -108,8 +110,8 @@ impl Signs {
         );
         let state = if is_stuck { Readiness::Impaired } else { Readiness::CatchingUp };
         note(state, self.behind.map(|why| format!("reads are refused: {why}")));
-        // Only reported, because this node still accepts payments. One shard must not be able to
-        // stop the others.
+        // The remaining problems are reported without affecting readiness, because this node still
+        // accepts payments. One faulty shard must not be able to stop the others.
         note(Readiness::Ready, status.broken.clone());
         note(Readiness::Ready, status.false_sum.clone());
         note(Readiness::Ready, status.seat.clone());

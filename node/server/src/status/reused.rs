@@ -1,4 +1,5 @@
-//! An answer that all clients share for a moment, so that its cost does not grow with their number.
+//! Caches one answer for half a second and shares it among all clients, so that its cost does not
+//! grow with their number.
 
 use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
@@ -12,7 +13,8 @@ impl<T: Clone> Reused<T> {
         Reused(Mutex::new(None))
     }
 
-    /// The last answer if it is recent, or else that of `make`. Others wait for it meanwhile.
+    /// Returns the cached answer if it is recent, and otherwise awaits `make` and caches its
+    /// result. Concurrent callers wait for that result.
     pub(crate) async fn get(&self, make: impl Future<Output = T>) -> T {
         let mut last = self.0.lock().await;
         if let Some((_, answer)) = last.as_ref().filter(|(made, _)| made.elapsed() < AGE_MAX) {

@@ -1,7 +1,7 @@
 //! Reports the seats of this node's shard, their pending changes, and the evidence against them.
 
-use super::signing;
 use crate::node::{Node, store_error};
+use crate::signing;
 use smt_api::error::RpcError;
 use smt_api::schema::{self, Change, OwnApproval, Seat, SeatCandidate, Seats};
 use smt_api::wire::{Decimal, Hex32, HexBytes};
@@ -24,8 +24,9 @@ pub(crate) struct Committee {
 impl Committee {
     /// The seats, and the changes that are under way.
     pub(crate) async fn get_seats(&self, _: schema::Empty) -> Result<Seats, RpcError> {
-        // Before the reports are read: a client that sees that an approval is gone also sees the
-        // last report that has named it.
+        // Read this node's own approvals before the replicas' reports, so that the reports are at
+        // least as recent. A client that finds an approval gone then also sees the last report that
+        // contained it.
         let approvals = self.service.approvals().into_iter().map(|(approval, waits)| OwnApproval {
             change: change(&approval.change),
             lapses: Decimal(approval.lapses.0),

@@ -1,5 +1,8 @@
-//! Topic `answer`: one task runs a getter for all its watchers, and again when something changes
-//! that it has read. Another task for each connection and object sends the answers [`together`].
+//! Serves the topic `answer`, which sends a getter's answer whenever it changes.
+//!
+//! All subscribers of the same getter and arguments share a *watch*. The watch's task runs the
+//! getter, and reruns it when a key that it has read changes. The subscriptions of one connection
+//! to one object form a *group*, whose own task sends their answers [`together`].
 
 mod together;
 
@@ -28,34 +31,40 @@ use std::time::{Duration, Instant};
 use tokio::sync::oneshot;
 use tokio::time::sleep;
 
-/// Runs of a watched getter begin at least a microsecond apart for so much fuel: some ten times as
-/// long as they take. Counting by the clock instead would hold answers up for seconds on a busy
-/// machine.
+/// Limits how often a watched getter is rerun. After a run that used `fuel`, the next one begins no
+/// sooner than `fuel / FUEL_PER_US` microseconds after its start. That is about ten times as long
+/// as the run takes.
+///
+/// The pause depends on fuel and not on measured time, which on a busy machine would delay answers
+/// for seconds.
 const FUEL_PER_US: u64 = 100;
 
-/// Least time between two runs on another node.
+/// The shortest time between two runs of a getter that runs on another node.
 const REMOTE_PAUSE: Duration = Duration::from_millis(50);
 
-/// How often a getter runs if it has read the time, or if the node was too busy for it.
+/// The interval at which a getter is rerun if it has read the time, or if the node was too busy to
+/// run it.
 const TICK: Duration = Duration::from_secs(1);
 
-/// After these errors a getter runs again.
+/// The temporary errors after which a watch retries its getter instead of ending.
 const BUSY: [ErrorKind; 3] = [ErrorKind::Overloaded, ErrorKind::RateLimited, ErrorKind::Timeout];
 
-/// After so many watchers have been refused, the node itself is probably too busy, and the watch
-/// tries only one more in each tick.
+/// Each run of a watch is charged to one of its subscribers. If runs have been refused for this
+/// many subscribers, the node itself is probably too busy. The watch then tries only one more
+/// subscriber per `TICK`.
 const REFUSED_MAX: usize = 8;
 
-/// Longer answers are compared in their object's turn on the threads for getters.
+/// The length in bytes up to which two answers are diffed directly. Longer ones are diffed on a
+/// getter thread, in their object's queue.
 const COMPARED_AT_ONCE_BYTES: usize = 16 << 10;
 
-/// The memory of a watch beside its arguments, answer and keys, about.
+/// The approximate memory of a watch besides its arguments, answer and keys, in bytes.
 const WATCH_BYTES: usize = 2 << 10;
 
-/// The memory of a subscription's share in its group, about.
+/// The approximate memory of one subscription in its group, in bytes.
 const MEMBER_BYTES: usize = 1 << 10;
 
-/// One run of a getter, on any node.
+/// The result of one run of a getter, on this node or another.
 struct Found {
     ordinal: u64,
     outcome: Result<Vec<u8>, RpcError>,
@@ -72,7 +81,7 @@ pub(super) struct Answers {
     feeds: Arc<Feeds>,
     watches: Watches,
     groups: Groups,
-    /// How often a watch has looked for a new answer.
+    /// The number of times that watches have checked for a new answer.
     pub(super) runs: AtomicUsize,
 }
 
@@ -117,14 +126,15 @@ impl Answers {
         );
         let is_dismissed = tokio::select! {
             Ok(()) = &mut dismissed => true,
-            // It also ends when all its watchers were dismissed.
+            // The watch also ends when all its watchers have been dismissed, so check for our own
+            // dismissal here too.
             () = shared.watch.ended.cancelled() => dismissed.try_recv().is_ok(),
         };
         drop(shared);
         if is_dismissed {
             self.join_watch(query, membership.1.clone(), None).watch.ended.cancelled().await;
         }
-        // The client learns the cause when it subscribes again.
+        // The watch has failed. The client learns the real cause when it subscribes again.
         Err(RpcError::new(ErrorKind::Behind, "the getter can no longer be followed"))
     }
 
@@ -151,16 +161,19 @@ impl Answers {
         watcher
     }
 
+    /// The task of a watch. It runs the getter and offers the answer to the watchers. It repeats
+    /// that when a key that the getter has read changes, or a new watcher joins.
     async fn serve_watch(self: &Arc<Self>, watch: &Watch) -> Result<(), RpcError> {
-        // A waiter lasts until the next run has ended, because groups learn from it that the last
-        // answer still holds.
+        // Keep `waiter` until the next run has finished, because groups use it to check that the
+        // last answer is still valid.
         let (mut last, mut waiter, mut after) = (None::<Arc<Version>>, None, 0);
-        // A watcher that has used up its own limits must not hold up the others, so the next one
-        // pays instead.
+        // The subscribers for whom a run was refused because of their limits. The run is then
+        // charged to the next subscriber, so that a client who has used up its limits does not
+        // delay the others.
         let mut refused = Vec::new();
         loop {
-            // Later watchers wait for the next run, because they may know a newer state than this
-            // one reads.
+            // Only watchers that have joined by now get this run. Later ones wait for the next,
+            // because they may already have seen a newer state than this run reads.
             let (joined, began) = (watch.issued(), Instant::now());
             let Some(payer) = watch.payer(&refused) else {
                 refused.clear();
@@ -215,8 +228,9 @@ impl Answers {
         }
     }
 
-    /// `after`: the ordinal of the previous run. Another replica may answer this time, and be
-    /// behind it.
+    /// Runs a getter here, or on a replica of its object's shard. `after` is the ordinal of the
+    /// previous run. A remote replica must have reached it, because a different replica may answer
+    /// each time.
     async fn run_getter(&self, query: &Arc<Query>, after: u64) -> Result<Found, RpcError> {
         let shard = query.object.shard(self.node.level());
         if self.node.is_replica_of(shard) {
@@ -252,7 +266,7 @@ impl Answers {
     }
 }
 
-/// Errors count as the same whatever ordinal they name.
+/// Whether two outcomes are equal. Errors are compared without the ordinal that they name.
 fn is_same(old: &Result<Vec<u8>, RpcError>, new: &Result<Vec<u8>, RpcError>) -> bool {
     let [old, new] = [old, new].map(|outcome| {
         outcome.as_ref().map_err(|error| (error.kind, &error.message, error.details.get("refusal")))
@@ -260,6 +274,8 @@ fn is_same(old: &Result<Vec<u8>, RpcError>, new: &Result<Vec<u8>, RpcError>) -> 
     old == new
 }
 
+/// Wraps `outcome` as a new version of a getter's answer, with a patch against `last` if both are
+/// successful answers.
 async fn next_version(
     query: &Query,
     last: Option<Arc<Version>>,

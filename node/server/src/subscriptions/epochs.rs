@@ -1,10 +1,12 @@
-//! Topic `epochs`: the headers of one shard in order and without omissions, from now on or from an
-//! earlier epoch.
+//! Serves the topic `epochs`: the headers of one shard in order and without omissions, from now on
+//! or from an earlier epoch.
 //!
-//! Headers of the own shard are read from the store; events only trigger the read. So a client can
-//! resume by epoch, a slow reader is late but loses nothing, and a header that arrives early waits
-//! for its predecessor. If the store lacks headers, a gap is reported as soon as two newer headers
-//! are known. Those of another shard are requested one by one.
+//! Headers of this node's shard are read from the store. A notification about a new header only
+//! triggers that read. As a result, a client can resume from any epoch, and a slow client loses
+//! nothing. A header that arrives before its predecessor is held back. If the predecessor is still
+//! missing once two newer headers are known, the client is told that there is a gap.
+//!
+//! Headers of another shard are requested from its replicas one by one.
 
 use crate::node::Node;
 use crate::router::Router;
@@ -31,12 +33,13 @@ fn event_of(certified: &CertifiedHeader) -> EpochEvent {
     }
 }
 
-/// Sends headers of the own shard until the subscription or the replica ends. `from`: the first
-/// wanted epoch.
+/// Sends the headers of this node's shard, starting at the epoch `from` if given, until the
+/// subscription ends or this node stops.
 pub(super) async fn follow(node: &Node, from: Option<u64>, sink: EventSink) {
     // Subscribe before reading the store, so that nothing is missed in between.
     let mut news = node.handle.events.headers();
-    // Epoch 0 is the genesis, which has no header of a committee.
+    // Start at epoch 1 at the earliest, because epoch 0 is the genesis, whose header no committee
+    // has signed.
     let mut next = from.map(|from| from.max(1));
     if let Some(next) = &mut next
         && !deliver(node, next, None, &sink).await
@@ -46,7 +49,7 @@ pub(super) async fn follow(node: &Node, from: Option<u64>, sink: EventSink) {
     loop {
         let event = match news.recv().await {
             Ok(header) => event_of(&header),
-            // The next header reveals what was missed.
+            // Missed events do no harm, because the next header triggers a read of the store.
             Err(RecvError::Lagged(_)) => continue,
             Err(RecvError::Closed) => return,
         };
@@ -64,7 +67,7 @@ pub(super) async fn follow_elsewhere(
     sink: EventSink,
 ) -> Result<(), RpcError> {
     let mut feed = router.feeds.activity(shard);
-    // Of the shard alone: others have no history of it.
+    // Ask only the shard's own replicas, because other shards do not keep its past headers.
     let get = async |epoch: Option<u64>| {
         let query = SnapshotQuery { shard: shard.into(), epoch: epoch.map(Decimal), round: None };
         router.forwarder.forward::<GetSnapshot>(shard, &query).await
@@ -78,7 +81,7 @@ pub(super) async fn follow_elsewhere(
     let mut next = from.map(|from| from.max(1));
     loop {
         let found = match get(next).await {
-            // It was deleted: the next one is the newest.
+            // The wanted header was pruned, so continue with the newest one and report a gap.
             Err(error) if error.kind == ErrorKind::Pruned => get(None).await,
             found => found,
         };
@@ -99,8 +102,9 @@ pub(super) async fn follow_elsewhere(
     }
 }
 
-/// Sends pending headers of the own shard and waits for the reader. Returns `false` when it is
-/// gone. `news`: a header that may not be stored yet.
+/// Sends the headers of this node's shard from the epoch `next` on, waiting for the client to
+/// accept each. `news` is a new header that may not be stored yet. Returns `false` if the client is
+/// gone.
 async fn deliver(
     node: &Node,
     next: &mut u64,
@@ -129,15 +133,19 @@ async fn deliver(
                 return false;
             }
         }
-        // A header that waited for this one may be stored already.
+        // After sending `news` without reading the store, loop once more: a later header that
+        // arrived early may be stored already.
         if *next == before || (is_last && !expected) {
             return true;
         }
     }
 }
 
-/// The events to send for the headers `known` (ascending) if `next` is the next epoch to send.
-/// `is_lost`: what is missing will not come.
+/// Returns the events to send for `known`, a list of headers in ascending order, and advances
+/// `next`, the next epoch to send.
+///
+/// A missing epoch is reported as a gap once a header at least two epochs later is known. With
+/// `is_lost`, it is reported at once, because the missing headers will never arrive.
 fn due(next: &mut u64, known: Vec<EpochEvent>, is_lost: bool) -> Vec<Event> {
     let newest = known.last().map_or(0, |event| event.epoch.0);
     let mut events = Vec::new();

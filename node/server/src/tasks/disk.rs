@@ -6,16 +6,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-/// A node warns when less disk space is free, because its replica will soon pause.
+/// The free disk space, in bytes, below which a node warns that its replica will soon pause.
 pub(crate) const DISK_FREE_BYTES_MIN: u64 = 2048 << 20;
 
 /// Interval between checks.
-const LOOK: Duration = Duration::from_secs(5);
+const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The last result.
+/// The result of the last check of the disk space.
 #[derive(Debug)]
 pub(crate) struct DiskWatch {
-    /// `u64::MAX` while it is not known.
+    /// The free disk space in bytes, or `u64::MAX` while it is unknown.
     disk_free_bytes: AtomicU64,
 }
 
@@ -31,7 +31,7 @@ impl DiskWatch {
         Some(self.disk_free_bytes.load(Ordering::Relaxed)).filter(|free| *free != u64::MAX)
     }
 
-    fn look_at_disk(&self, dir: &Path) {
+    fn check_free_space(&self, dir: &Path) {
         let free = free_bytes(dir);
         let before = self.disk_free_bytes.swap(free.unwrap_or(u64::MAX), Ordering::Relaxed);
         if let Some(free) =
@@ -43,11 +43,11 @@ impl DiskWatch {
     }
 }
 
-/// Runs until the task is aborted.
+/// Checks the free space of the disk that contains `dir` periodically, until the task is aborted.
 pub(crate) async fn run(watch: Arc<DiskWatch>, dir: PathBuf) {
     loop {
-        watch.look_at_disk(&dir);
-        tokio::time::sleep(LOOK).await;
+        watch.check_free_space(&dir);
+        tokio::time::sleep(CHECK_INTERVAL).await;
     }
 }
 
@@ -60,7 +60,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let watch = DiskWatch::default();
         assert_eq!(watch.disk_free_bytes(), None);
-        watch.look_at_disk(dir.path());
+        watch.check_free_space(dir.path());
         assert!(watch.disk_free_bytes().is_some());
     }
 }

@@ -1,8 +1,11 @@
-//! Deletes epochs beyond the configured [`Retention`] and data that no payment needs, in small
-//! slices beside the core's thread.
+//! Deletes epochs beyond the configured [`Retention`], and data that no payment needs.
 //!
-//! [`smt_consensus::prune`] decides what to delete in which order. After a crash at any point, the
-//! rest is found again.
+//! The task runs outside the core thread, in one *round* per second. A round computes the
+//! *horizon*, which is the oldest data to keep, and deletes older rows in small *slices* of one
+//! commit each.
+//!
+//! [`smt_consensus::prune`] decides what to delete and in which order. After a crash at any point,
+//! the remaining rows are found again.
 
 use smt_consensus::prune::{Horizon, Pruner, Retention, Written};
 use smt_consensus::stored;
@@ -16,22 +19,26 @@ use tokio::task::block_in_place;
 use tracing::{debug, warn};
 
 /// Interval between checks for old epochs.
-const LOOK: Duration = Duration::from_secs(1);
+const ROUND_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Pause between two slices, in which the core can commit. It waits for one slice at most.
-const PACE: Duration = Duration::from_millis(5);
+/// The pause between two slices, during which the core can commit. So the core never waits for more
+/// than one slice.
+const SLICE_PAUSE: Duration = Duration::from_millis(5);
 
-/// The same once a round has taken longer than [`LOOK`]: deleting has to keep up with any load.
-const HURRIED: Duration = Duration::from_millis(1);
+/// The shorter pause between slices once a round has taken longer than [`ROUND_INTERVAL`], because
+/// deleting has to keep up with any load.
+const SLICE_PAUSE_HURRIED: Duration = Duration::from_millis(1);
 
-/// Rounds after which the count of written bytes is stored. A restart loses the count since, and
-/// keeps that much more for a while.
+/// The task counts the bytes written per epoch, to keep the store within a size limit. This is the
+/// number of rounds between two saves of those counts. A restart loses the bytes counted since the
+/// last save, so the node keeps that much more data for a while.
 const STORED_ROUNDS: u64 = 32;
 
-/// Runs until the replica ends and keeps the store open until then.
+/// Prunes the store until the replica stops. The store stays open for as long as this task runs.
 pub(crate) async fn run(handle: Arc<ReplicaHandle>, retention: Retention) {
     if let Err(error) = prune(&handle, retention).await {
-        // A damaged block or a failed store. The remaining old data does no harm.
+        // The cause is a damaged block or a failed store. Only log it, because the remaining old
+        // data does no harm.
         let node = handle.node();
         warn!(%node, error = &error as &dyn std::error::Error, "cannot delete old epochs any more");
     }
@@ -42,7 +49,7 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
     let (mut disk, mut pruner) = (Disk::new(store.clone()), Pruner::new(node.shard));
     let (mut written, mut counted, mut reclaimer) = (None, 0, Reclaimer::default());
     for round in 0u64.. {
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(ROUND_INTERVAL).await;
         let status = handle.status();
         if status.stopped.is_some() {
             break;
@@ -58,7 +65,7 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
         let horizon = block_in_place(|| Horizon::new(&disk, node.shard, decided, retained));
         let unsealed = block_in_place(|| archiver::first_needed(&handle.past))
             .filter(|first| *first < horizon.whole);
-        let horizon = sparing(
+        let horizon = spare_needed_epochs(
             horizon,
             node.shard,
             handle.pulse().needed_from.into_iter().chain(unsealed).min(),
@@ -71,7 +78,12 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
         let mut rows = 0usize;
         while let deleted @ 1.. = block_in_place(|| slice(&mut disk, &mut pruner, &horizon))? {
             rows = rows.saturating_add(deleted);
-            tokio::time::sleep(if began.elapsed() < LOOK { PACE } else { HURRIED }).await;
+            tokio::time::sleep(if began.elapsed() < ROUND_INTERVAL {
+                SLICE_PAUSE
+            } else {
+                SLICE_PAUSE_HURRIED
+            })
+            .await;
         }
         if rows > 0 {
             debug!(%node, first = horizon.epoch.0, rows, "deleted old epochs");
@@ -83,9 +95,14 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
     Ok(())
 }
 
-/// The horizon, but not beyond a cut that is still needed: by the archive, or by nodes that have
-/// fetched its state and have to catch up from it.
-fn sparing(mut horizon: Horizon, here: ShardAddress, needed_from: Option<Epoch>) -> Horizon {
+/// Moves `horizon` back so that the epochs from `needed_from` on are not deleted. Either the
+/// archive still needs them, or another node has fetched the state of that epoch and needs the
+/// later cuts to catch up.
+fn spare_needed_epochs(
+    mut horizon: Horizon,
+    here: ShardAddress,
+    needed_from: Option<Epoch>,
+) -> Horizon {
     if let Some(needed_from) = needed_from {
         for first in [&mut horizon.epoch, &mut horizon.whole]
             .into_iter()
@@ -93,7 +110,7 @@ fn sparing(mut horizon: Horizon, here: ShardAddress, needed_from: Option<Epoch>)
         {
             *first = needed_from.min(*first);
         }
-        // And the credits that were on their way then.
+        // Also keep all credits, because those that were in flight at that epoch are needed too.
         horizon.credits.clear();
     }
     horizon
@@ -105,7 +122,8 @@ fn sparing(mut horizon: Horizon, here: ShardAddress, needed_from: Option<Epoch>)
 /// [`StoreError`]. Nothing is deleted then.
 pub fn slice(disk: &mut Disk, pruner: &mut Pruner, horizon: &Horizon) -> Result<usize, StoreError> {
     let writes = pruner.next(disk, horizon);
-    // An unreadable row looks like a missing one, and related rows would be treated wrongly.
+    // Delete nothing after a failed read. An unreadable row looks like a missing one, so the pruner
+    // may have drawn wrong conclusions about related rows.
     if let Some(failure) = disk.failure() {
         return Err(failure);
     }

@@ -1,5 +1,5 @@
-//! The operator's own running replica: gives it approvals and takes them back, and waits until it
-//! has acted on that.
+//! Adds and withdraws approvals at the operator's own running replica, and waits until the replica
+//! has acted on them.
 
 use super::shard::{Shard, is_named};
 use anyhow::{Context as _, bail, ensure};
@@ -13,20 +13,20 @@ use smt_types::{Budgets, Epoch, Genesis, Reconfiguration};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// How long an approval holds, milliseconds: a day.
+/// How long an approval stays valid, in milliseconds (one day).
 const APPROVAL_MS: u64 = 86_400_000;
 
-/// Longest wait for the node, besides two epochs.
+/// A wait for the node fails after this duration plus two epochs.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Time between two questions to it.
+/// The interval at which the node is polled.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// A running replica and its state directory.
 pub(super) struct OwnNode {
     client: Client,
     folder: Approvals,
-    /// Its shard when the command began.
+    /// The node's view of its shard when the command began.
     pub(super) shard: Shard,
 }
 
@@ -42,7 +42,8 @@ impl OwnNode {
         Ok(OwnNode { client, folder: Approvals::of(state), shard })
     }
 
-    /// Writes an approval. Returns what to tell the operator.
+    /// Writes an approval and waits until the node has picked it up. Returns the message for the
+    /// operator.
     pub(super) fn approve(&self, change: Reconfiguration) -> anyhow::Result<String> {
         let name = Name::from(&change);
         let others =
@@ -75,8 +76,8 @@ impl OwnNode {
             .rfind(|name| matches!(name, Name::Budgets(_)))
     }
 
-    /// The memory and the disk that a replica needs with these budgets. Empty if there is no bound,
-    /// or the genesis is too long for one reply.
+    /// Describes how much memory and disk space a replica needs with these budgets. The text is
+    /// empty if there is no bound, or if the genesis is too large for one reply.
     pub(super) fn bounds(&self, budgets: Budgets) -> String {
         let read = self.client.genesis().ok().and_then(|reply| Genesis::read(&reply.file?.0).ok());
         let Some((mut genesis, _)) = read else { return String::new() };
@@ -84,7 +85,9 @@ impl OwnNode {
         explain_bounds(&genesis)
     }
 
-    /// Deletes an approval, and waits until no report that names it can count any more.
+    /// Deletes an approval, and waits until it can no longer count. The replica announces its
+    /// approvals in its reports for cuts, so a report that it has already sent may still carry this
+    /// one. Fails if the shard has decided on the change meanwhile.
     pub(super) fn withdraw(&self, name: Name) -> anyhow::Result<String> {
         let file = self.folder.file(name);
         let was_there =
@@ -113,7 +116,8 @@ impl OwnNode {
         );
         let begin = Instant::now();
         loop {
-            // A node whose role changes does not answer for a moment.
+            // Retry on errors too, because a node briefly stops answering while it changes its
+            // role.
             match Shard::ask(&self.client) {
                 Ok(shard) if is_reached(&shard) => return Ok(shard),
                 _ if begin.elapsed() < patience => std::thread::sleep(PAUSE),

@@ -1,4 +1,5 @@
-//! A shard as one node sees it: which changes it can take, and its description for people.
+//! A shard as one node reports it. This module checks whether a change of keys, rules or budgets is
+//! possible, and describes the shard to the operator.
 
 use crate::admin::table::columns;
 use anyhow::{Context as _, ensure};
@@ -13,13 +14,13 @@ use smt_types::address::Hrp;
 use smt_types::{Budgets, PublicKey, Reconfiguration, Rules, SeatChange};
 use std::time::Duration;
 
-/// The node's answers.
+/// The node's answers to `GetNodeInfo` and `GetSeats`.
 pub(super) struct Shard {
     pub(super) info: NodeInfo,
     pub(super) seats: Seats,
 }
 
-fn print(key: Hex32) -> Fingerprint {
+fn fingerprint_of(key: Hex32) -> Fingerprint {
     Fingerprint::of(&key.0)
 }
 
@@ -27,12 +28,12 @@ fn name_of(change: &Change) -> Option<Name> {
     let (rules, budgets) = (change.rules.map(Rules), change.budgets.map(Budgets::from));
     change
         .key
-        .map(|key| Name::Seat(print(key)))
+        .map(|key| Name::Seat(fingerprint_of(key)))
         .or(rules.map(Name::Rules))
         .or(budgets.map(Name::Budgets))
 }
 
-/// Says whether a seat still signs.
+/// Describes in words whether a seat still signs.
 pub(in crate::admin) fn signing(seat: &Seat) -> String {
     match (seat.signs, seat.silent_ms) {
         (None, _) => "a follower does not see who signs".to_owned(),
@@ -69,12 +70,12 @@ impl Shard {
         self.seat(self.info.replica)
     }
 
-    /// The operator's approval of a change.
+    /// Returns this operator's approval of the change `name`, if there is one.
     pub(super) fn approval(&self, name: Name) -> Option<&OwnApproval> {
         self.seats.approvals.iter().find(|approval| is_named(&approval.change, name))
     }
 
-    /// Whether a seat has signed within the time of so many epochs.
+    /// Returns whether a seat has signed within the duration of the last `epochs` epochs.
     pub(super) fn has_signed_within(&self, replica: u8, epochs: u64) -> bool {
         let silent_ms = self.seat(replica).and_then(|seat| seat.silent_ms);
         silent_ms.is_some_and(|silent_ms| {
@@ -82,10 +83,10 @@ impl Shard {
         })
     }
 
-    /// Whether a change is announced or made.
+    /// Returns whether a change has been announced or has already taken effect.
     pub(super) fn is_decided(&self, name: Name) -> bool {
         let is_made = match name {
-            Name::Seat(key) => self.seats.seats.iter().any(|seat| print(seat.key) == key),
+            Name::Seat(key) => self.seats.seats.iter().any(|seat| fingerprint_of(seat.key) == key),
             Name::Rules(rules) => rules.0 <= self.seats.rules,
             Name::Budgets(new) => {
                 new == self.seats.budgets.into() || new.number < self.seats.budgets.number
@@ -94,12 +95,13 @@ impl Shard {
         is_made || self.seats.announced.as_ref().is_some_and(|change| is_named(change, name))
     }
 
-    /// Whether a seat's approval counts when `replaced` gets new keys.
+    /// Returns whether the approval of `replica` counts when the seat `replaced` gets new keys. In
+    /// a committee of three, a seat has no say in its own replacement.
     fn has_say(&self, replica: u8, replaced: Option<u8>) -> bool {
         self.seats.seats.len() > 3 || replaced != Some(replica)
     }
 
-    /// The change that a request asks for, unless this node cannot approve it.
+    /// Returns the change that a request asks for, or an error if this node cannot approve it.
     pub(super) fn check_request(&self, request: &Request) -> anyhow::Result<SeatChange> {
         let (node, own) = (request.node, &self.info);
         let (key, fingerprint) = (Hex32(*request.keys.ed25519.as_bytes()), request.fingerprint());
@@ -151,8 +153,8 @@ impl Shard {
         Ok(())
     }
 
-    /// The budgets that follow the present ones, with these rates. `None` if the shard has these
-    /// rates already.
+    /// Returns the shard's next budgets, with the given rates. Returns `None` if the shard already
+    /// has these rates.
     pub(super) fn next_budgets(
         &self,
         fuel: Option<u64>,
@@ -170,7 +172,7 @@ impl Shard {
         Ok(Some(Budgets { number: old.number.saturating_add(1), ..new }))
     }
 
-    /// The dry run: the shard as it is, and what a change would do.
+    /// Returns the text of a dry run, which describes the shard and what `change` would do.
     pub(super) fn forecast(&self, change: &Reconfiguration) -> String {
         let effect = match change {
             Reconfiguration::Seat(change) => {
@@ -208,7 +210,8 @@ impl Shard {
         )
     }
 
-    /// The seats, the changes that somebody approves or waits for, and the outcome of the last one.
+    /// Describes the seats, the changes that are approved or requested, and the outcome of the last
+    /// change of a seat.
     pub(super) fn status(&self) -> String {
         let Seats { seats, approvals, candidates, announced, since, .. } = &self.seats;
         let approved = seats
@@ -221,7 +224,7 @@ impl Shard {
             .filter_map(|change| Some((name_of(change)?, change.replica)));
         let waiting = candidates
             .iter()
-            .map(|candidate| (Name::Seat(print(candidate.key)), Some(candidate.replica)));
+            .map(|candidate| (Name::Seat(fingerprint_of(candidate.key)), Some(candidate.replica)));
         let mut open: Vec<(Name, Option<u8>)> = Vec::new();
         for (name, replica) in approved.chain(waiting.filter(|(name, _)| !self.is_decided(*name))) {
             if !open.contains(&(name, replica)) {
@@ -231,7 +234,7 @@ impl Shard {
         let newest =
             seats.iter().find(|seat| since.0 > 0 && seat.since == *since && self.own().is_some());
         let outcome = newest.map(|seat| {
-            let (place, key) = (self.place(seat.replica), print(seat.key));
+            let (place, key) = (self.place(seat.replica), fingerprint_of(seat.key));
             match seat.silent_ms {
                 Some(_) => format!(
                     "done: seat {place} votes with key {key}. Destroy its old key and all \
@@ -260,7 +263,7 @@ impl Shard {
                 [Some(signing(seat)), own, evidence].into_iter().flatten().collect();
             [
                 format!("seat {}", self.place(seat.replica)),
-                format!("key {}", print(seat.key)),
+                format!("key {}", fingerprint_of(seat.key)),
                 notes.join("; "),
             ]
         };
@@ -272,7 +275,7 @@ impl Shard {
         )
     }
 
-    /// How far a change is. `replaced`: the seat that gets new keys.
+    /// Describes the progress of a change. `replaced` is the seat that gets new keys, if any.
     fn progress(&self, name: Name, replaced: Option<u8>) -> String {
         let title = replaced
             .map_or(name.to_string(), |replica| format!("{name} for seat {}", self.place(replica)));
@@ -290,7 +293,7 @@ impl Shard {
         let newcomer = replaced.map(|replica| {
             let mut heard =
                 self.seats.candidates.iter().filter(|candidate| candidate.replica == replica);
-            match heard.find(|candidate| Name::Seat(print(candidate.key)) == name) {
+            match heard.find(|candidate| Name::Seat(fingerprint_of(candidate.key)) == name) {
                 Some(candidate) => format!("  its node follows at epoch {}\n", candidate.epoch),
                 None => {
                     "  its node is not heard; approvals count only while it follows\n".to_owned()

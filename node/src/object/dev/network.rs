@@ -7,25 +7,27 @@ use std::io::{BufRead as _, BufReader};
 use std::os::unix::process::CommandExt as _;
 use std::process::{Child, Command, Stdio};
 
-/// A child process, which stops when its standard input is closed. The system closes that when we
-/// end, even by SIGKILL.
+/// A child process that runs `smt-node dev` until its standard input is closed. The system closes
+/// that pipe when this process ends, even by SIGKILL.
 pub(super) struct Network(Child);
 
 impl Network {
-    /// Returns when it is ready for calls.
+    /// Starts the network, and waits until it is ready for calls.
     pub(super) fn start(flags: &Dev) -> Result<Network, Failure> {
         let mut command = Command::new(installation::program().map_err(failed)?);
         command.args(["dev", "--shards", "1", "--prove=false", "--json", "--child"]);
         command
             .args(flags.public_limits.then_some("--public-limits"))
             .args(flags.closed.then_some("--closed"));
-        // Otherwise Ctrl-C would reach it too, and it would take our end for the second one, which
-        // leaves its files behind.
+        // Keep Ctrl-C from reaching the child. Otherwise the child would see two interrupts, the
+        // Ctrl-C and then our exit, and a second interrupt makes it abort without deleting its
+        // files.
         command.process_group(0);
         let mut network =
             Network(command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().map_err(failed)?);
-        // Its endpoints answer earlier, but it prints a line only when it is ready. If that takes
-        // too long, it ends.
+        // Wait for the line that the child prints when it is ready. Polling its endpoints would not
+        // do, because they answer before the network is ready. The child exits if getting ready
+        // takes too long.
         let is_ready = network
             .0
             .stdout
@@ -42,7 +44,7 @@ impl Network {
 
 impl Drop for Network {
     fn drop(&mut self) {
-        // This closes its standard input first.
+        // `wait` first closes the child's standard input, which makes it stop.
         drop(self.0.wait());
     }
 }

@@ -1,8 +1,9 @@
-//! Signs for the workbench as the object's owner.
+//! Signs as the object's owner on behalf of the workbench, the built-in web page of `object dev`.
 //!
-//! The page never gets the key, which may be used on other networks too, and cannot have a bare
-//! hash signed. It sends a whole record, which must name this development network: a call of this
-//! one object, or a login.
+//! The page never gets the key, because the key may be used on other networks too. For the same
+//! reason, this module never signs a bare hash. The page must send the whole record to be signed.
+//! That record must be for this development network, and must be either a login or a call of this
+//! one object.
 
 use serde::Deserialize;
 use smt_api::wire::HexBytes;
@@ -21,7 +22,7 @@ pub(super) enum Unsigned {
     Login(HexBytes),
 }
 
-/// The owner's key, and what it signs for.
+/// The owner's key, with the only network and object for which it signs.
 pub(super) struct Owner {
     key: SecretKey,
     network: NetworkId,
@@ -30,8 +31,8 @@ pub(super) struct Owner {
 }
 
 impl Owner {
-    /// `None` unless the network is for development. Its number and hash must come from a genesis
-    /// file that was checked.
+    /// Returns `None` unless the network is a development network. `network` and `genesis_hash`
+    /// must come from a verified genesis file.
     pub(super) fn new(
         key: SecretKey,
         network: NetworkId,
@@ -50,7 +51,7 @@ impl Owner {
         self.key.public()
     }
 
-    /// The signature, or why there is none.
+    /// Signs a record, or returns the reason for refusing it.
     pub(super) fn sign(&self, unsigned: &Unsigned) -> Result<Signature, &'static str> {
         match unsigned {
             Unsigned::Operation(bytes) => {

@@ -1,5 +1,6 @@
-//! Keeps an application's clients and page up to date: the clients that its `Cargo.toml` lists, and
-//! the script `watch` of its `package.json`.
+//! Keeps an application's generated clients and its web page up to date during `object dev`. It
+//! writes the clients that the application's `Cargo.toml` lists, and runs the script `watch` of its
+//! `package.json`, which rebuilds the page.
 
 use crate::object::cli::Client;
 use crate::object::client::write_for_folder;
@@ -40,13 +41,13 @@ pub(super) fn write_clients(folder: &Path, description: &Description) -> Result<
     Ok(())
 }
 
-/// `npm run watch`, below a shell that stops it when its standard input is closed. The system
-/// closes that when we end, even by SIGKILL.
+/// A shell that runs `npm run watch`, and stops it when the shell's standard input is closed. The
+/// system closes that pipe when this process ends, even by SIGKILL.
 pub(super) struct Bundler(Child);
 
 impl Bundler {
-    /// Installs the page's packages if they are missing, and starts the script. `None` if there is
-    /// none.
+    /// Installs the page's packages if they are missing, and starts the `watch` script. Returns
+    /// `None` if the folder has no such script.
     pub(super) fn start(folder: &Path) -> Result<Option<Bundler>, Failure> {
         let Ok(text) = read_to_string(folder.join("package.json")) else { return Ok(None) };
         let manifest: Value = serde_json::from_str(&text)
@@ -62,8 +63,9 @@ impl Bundler {
         if !folder.join("node_modules").exists() {
             install(folder)?;
         }
-        // Bundlers end when they have no standard input, so the script gets the shell's. `kill 0`
-        // reaches the shell's own group only.
+        // Bundlers exit if they have no standard input, so the shell passes its own standard input
+        // on to the script. The shell gets its own process group, so that `kill 0` does not reach
+        // this process.
         let mut shell = Command::new("sh");
         shell
             .args(["-c", "exec 3<&0; npm run --silent watch <&3 >&2 & read -r line; kill 0"])
@@ -74,7 +76,7 @@ impl Bundler {
 
 impl Drop for Bundler {
     fn drop(&mut self) {
-        // This closes its standard input first.
+        // `wait` first closes the shell's standard input, which makes it stop.
         drop(self.0.wait());
     }
 }

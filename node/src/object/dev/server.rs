@@ -1,10 +1,11 @@
-//! Serves the workbench, and the files in the program's folder `web`.
+//! The web server of `object dev`. It serves the files in the program's folder `web`, and the
+//! *workbench*, a built-in page for inspecting and calling the object.
 //!
 //! - It checks `Host` and `Origin` as a node does, so a foreign site cannot read the files.
 //! - It serves no hidden file and follows no link out of `web`.
-//! - A browser is redirected to a name below `localhost` that belongs to the object. Pages keep
-//!   keys in their origin's storage, and all programs use the same port in turn, so at `localhost`
-//!   each could read the keys of the others.
+//! - It redirects browsers to a subdomain of `localhost` that is unique to the object. Pages keep
+//!   keys in their origin's storage, and all programs use the same port in turn, so at plain
+//!   `localhost` each page could read the keys of the others.
 
 use super::owner::Owner;
 use axum::Router;
@@ -25,20 +26,21 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use tower_http::services::ServeFile;
 
-/// Ports that are tried.
+/// The number of consecutive ports to try.
 const PORTS: u16 = 100;
 
 /// The name of the workbench's page. `index.html` belongs to the program.
 const WORKBENCH: &str = "object.html";
 
-/// For the program's own pages, which may have inline scripts and load what they like.
+/// The content security policy of the program's own pages, which may have inline scripts and load
+/// anything.
 const OWN_POLICY: &str = "object-src 'none'; base-uri 'self'; frame-ancestors 'self'";
 
-/// What is served.
+/// The content that the server serves for one object.
 pub(super) struct Site {
     /// The program's folder.
     folder: PathBuf,
-    /// The object's host name. `None` if browsers stay at the name that they came by.
+    /// The object's own host name, or `None` if browsers are not redirected.
     host: Option<String>,
     /// The workbench's page.
     workbench: String,
@@ -47,7 +49,7 @@ pub(super) struct Site {
     object: Mutex<Map<String, Value>>,
 }
 
-/// What has become of the sources that were saved last.
+/// The state of the most recent build.
 #[derive(Serialize)]
 #[serde(tag = "state", content = "message", rename_all = "lowercase")]
 pub(super) enum Build {
@@ -58,7 +60,8 @@ pub(super) enum Build {
 }
 
 impl Site {
-    /// `identity`: bytes that no other object of any network has; `None` for no origin of its own.
+    /// Creates the site. Its host name is derived from `identity`, which must be unique among the
+    /// objects of all networks. With `None`, the site has no origin of its own.
     pub(super) fn new(
         folder: &Path,
         identity: Option<&[u8]>,
@@ -86,7 +89,7 @@ impl Site {
         self.show(json!({ "build": build }));
     }
 
-    /// The lines that say where the pages are.
+    /// Formats the URLs of the pages for the user.
     pub(super) fn urls(&self, port: u16) -> String {
         let url = format!("http://localhost:{port}");
         match self.find(Path::new("index.html")) {
@@ -104,7 +107,7 @@ impl Site {
         let is_within =
             |path: &Path, folder: &Path| path.strip_prefix(folder).is_ok_and(is_visible);
         let folder = self.folder.canonicalize().ok()?;
-        // `web` can be a link too.
+        // `web` may itself be a symbolic link, so check that it stays inside the program's folder.
         let web = folder
             .join("web")
             .canonicalize()
@@ -149,7 +152,8 @@ pub(super) fn serve(first: u16, site: Arc<Site>) -> Result<u16, Failure> {
     Ok(port)
 }
 
-/// Every request passes through here.
+/// The middleware for all requests. It redirects browsers to the object's host name, checks the
+/// origin, and adds security headers.
 async fn guard(State(site): State<Arc<Site>>, request: Request, next: Next) -> Response {
     let config =
         RpcConfig { allowed_hosts: site.host.iter().cloned().collect(), ..RpcConfig::default() };
@@ -172,8 +176,8 @@ async fn guard(State(site): State<Arc<Site>>, request: Request, next: Next) -> R
     response
 }
 
-/// Where a browser has to go if it opens a page at another local name than the object's. Other
-/// clients have no storage, and get the files anywhere.
+/// Returns the URL to redirect to if a browser opens a page under a local name other than the
+/// object's. Other clients are not redirected, because they have no origin storage to protect.
 fn own_url(site: &Site, request: &Request) -> Option<String> {
     let (own, host) = (site.host.as_ref()?, request.headers().get(header::HOST)?.to_str().ok()?);
     let name = without_port(host);
@@ -187,7 +191,8 @@ async fn object(State(site): State<Arc<Site>>) -> Response {
     as_json(StatusCode::OK, &json!(*site.object.lock().unwrap_or_else(PoisonError::into_inner)))
 }
 
-/// Browsers send `Origin` with each POST, so `guard` lets only the site's own pages get here.
+/// Signs a record as the object's owner. Browsers send `Origin` with every POST, so `guard` lets
+/// only the site's own pages reach this handler.
 async fn sign(State(site): State<Arc<Site>>, body: Bytes) -> Response {
     let unsigned = match serde_json::from_slice(&body) {
         Ok(unsigned) => unsigned,
@@ -224,7 +229,7 @@ async fn file(
     }
     let name = if name.ends_with('/') { name + "index.html" } else { name };
     match site.find(name.as_ref()) {
-        // The relative links of a folder's page need the slash.
+        // Add the trailing slash, without which relative links in the folder's page would break.
         Some(path) if path.is_dir() => {
             Redirect::temporary(&format!("{}/", request.uri().path())).into_response()
         }
@@ -236,7 +241,7 @@ async fn file(
     }
 }
 
-/// Browsers read a text as Latin-1 unless it names its encoding.
+/// Declares text responses as UTF-8, because browsers would otherwise read them as Latin-1.
 fn as_utf8(mut response: Response) -> Response {
     let kind = response.headers().get(header::CONTENT_TYPE).and_then(|kind| kind.to_str().ok());
     if let Some(Ok(kind)) = kind
@@ -248,7 +253,7 @@ fn as_utf8(mut response: Response) -> Response {
     response
 }
 
-/// The workbench, and what it stands on.
+/// Serves the workbench and the built-in files that it loads. Returns `None` for any other name.
 fn built_in(site: &Site, name: &str, request: &HeaderMap) -> Option<Response> {
     match name {
         WORKBENCH => {

@@ -10,7 +10,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-/// For each file, when it was changed and its inode.
+/// The *stamp* of each file, by which changes are detected: its change time and its inode number.
 type Stamps = BTreeMap<PathBuf, ((i64, i64), u64)>;
 
 /// The sources of a program: its own, those of its path dependencies, included files, manifests and
@@ -26,7 +26,7 @@ impl Sources {
         Sources { folder: folder.to_owned(), trace: Trace::default(), built: Stamps::new() }
     }
 
-    /// Compiles them. A file that is saved meanwhile counts as changed afterwards.
+    /// Compiles the sources. A file that is saved during the build counts as changed afterwards.
     pub(super) fn build(&mut self) -> Result<(Vec<u8>, Description), Failure> {
         let (before, started) = (self.stamps(), SystemTime::now());
         let built = described_with_trace(&self.folder, &mut self.trace);
@@ -34,8 +34,10 @@ impl Sources {
             file.metadata().and_then(|data| data.modified()).is_ok_and(|time| time > started)
         };
         let mut after = self.stamps();
-        // Cargo writes the lock file itself. Of other files, the build tells us something new only
-        // if we did not know them.
+        // Remember the stamps from before the build, so that a file saved during the build counts
+        // as changed. Two kinds of file use their stamp from after the build instead. One is
+        // `Cargo.lock`, which cargo writes itself. The other is an input that this build has newly
+        // discovered, unless it was saved during the build.
         after.retain(|file, _| {
             file.ends_with("Cargo.lock") || !(before.contains_key(file) || was_saved(file))
         });

@@ -60,7 +60,7 @@ pub struct Owner {
     /// Name of the key; the same as --from
     #[arg(conflicts_with_all = ["from", "key_file"])]
     pub name: Option<KeyName>,
-    /// The other ways to give it.
+    /// The flags that choose the key if it is not given by position.
     #[command(flatten)]
     pub key: Payer,
 }
@@ -91,8 +91,8 @@ pub enum Account {
         #[command(flatten)]
         timeout: Timeout,
     },
-    /// Write the key that reads all past and future private payments of an account, and cannot
-    /// spend
+    /// Write an account's viewing key, which can read all its past and future private payments but
+    /// cannot spend
     ViewingKey {
         /// The key.
         #[command(flatten)]
@@ -112,8 +112,8 @@ pub struct View {
     /// The key.
     #[command(flatten)]
     pub owner: Owner,
-    /// Read the account of the viewing key in this file, which only you may be able to read. - for
-    /// standard input
+    /// Read the account of the viewing key in this file. The file must be readable only by you. -
+    /// for standard input
     #[arg(long, value_name = "FILE", conflicts_with_all = ["name", "from", "key_file"])]
     pub viewing_key: Option<PathBuf>,
     /// When to stop waiting.
@@ -129,8 +129,8 @@ pub enum Pool {
     /// Create the pool that the network's genesis names, and store its proving key there. Anybody
     /// can do that, and repeating it is safe
     Create(CreatePool),
-    /// Make a proving key for the genesis of a test network, on this machine alone. The pool's
-    /// users have to trust you
+    /// Make a proving key for the genesis of a test network, without a ceremony. The pool's users
+    /// have to trust you
     MakeKey {
         /// Folder for the key's file
         #[arg(long, value_name = "FOLDER", default_value = ".")]

@@ -1,4 +1,4 @@
-//! Asking a faucet for money.
+//! `smt-node wallet faucet`: requests money from a faucet, and waits until it arrives.
 
 use super::{Context, account_or_only_key, balance_of};
 use crate::wallet::cli::Faucet;
@@ -14,10 +14,10 @@ use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
 use std::time::{Duration, Instant};
 
-/// Interval between two looks at the balance.
+/// The interval at which the balance is polled.
 const POLL: Duration = Duration::from_millis(200);
 
-/// After these errors the faucet may have paid.
+/// The error kinds after which the faucet may still have paid.
 const MAY_HAVE_PAID: [&str; 2] = [ErrorKind::Timeout.word(), "unreachable"];
 
 pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failure> {
@@ -37,11 +37,13 @@ pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failur
     };
     let id = match faucet.call_faucet(&request) {
         Ok(paid) => Some(paid.id),
-        // The payment may go on, and a second call would count against the limit.
+        // The payment may still go through, so watch the balance. A second request would count
+        // against the daily limit.
         Err(failure) if MAY_HAVE_PAID.contains(&failure.kind.as_str()) => None,
         Err(failure) => return Err(failure),
     };
-    // An object may refuse the money or pass it on, so its balance does not show the outcome.
+    // An object may refuse the money or pass it on, so wait for its reply instead of watching its
+    // balance.
     if let Some(id) = id.filter(|_| payee.is_object()) {
         let left = patience.saturating_sub(started.elapsed());
         let reply = context.remote.reply(&network, PaymentId(Digest(id.0)), payee, left)?;
@@ -49,7 +51,8 @@ pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failur
         let accepted = Report::new(format!("{address} has accepted the faucet's payment"), json);
         return reply.refusal.map_or(Ok(accepted), |refusal| Err(refusal.into_failure()));
     }
-    // Later commands use this node, which may be a little behind the faucet's.
+    // Wait until our own node shows the money. Later commands use that node, and it may lag behind
+    // the faucet's.
     loop {
         let balance = balance_of(&context.remote, &address).unwrap_or(before);
         if let Some(received) = balance.checked_sub(before).filter(|received| *received > 0) {
@@ -66,8 +69,8 @@ pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failur
     }
 }
 
-/// The network's first endpoint that has a faucet, or else the faucet that one of them refers to.
-/// That is used for nothing else.
+/// Finds a faucet. This is the network's first endpoint that has one, or else the faucet to which
+/// an endpoint refers. An endpoint found by referral is used only for this request.
 fn find(remote: &Remote, network: &Network) -> Result<Remote, Failure> {
     let none = |text: &str| Failure::text(Exit::Failed, ErrorKind::NotAvailable.word(), text);
     if network.genesis().kind() == NetworkKind::Value {

@@ -19,16 +19,23 @@ pub(super) fn new(context: &Context, flags: &New) -> Result<Report, Failure> {
     let (name, hrp) = (free_name(&keystore, flags.name.as_ref())?, hrp(context, &flags.prefix)?);
     let passphrase = flags.passphrase.ask_new(name.as_str())?;
     let phrase = phrase_in(flags.shard.unwrap_or(ShardAddress::ROOT))?;
-    // The file comes first, so that a name that is taken leaves no key behind.
+    // Write the phrase before storing the key, so that no key is left behind if the phrase's file
+    // already exists.
     flags.phrase_out.as_deref().map(|path| write_phrase(&name, &phrase, path)).transpose()?;
     let entry = keystore.create_with_phrase(&name, &phrase, &passphrase, Cost::DEFAULT)?;
     if flags.phrase_out.is_none() && !show_phrase(&name, &phrase) {
         say(&format!("back the key up: `smt-node wallet phrase {name}` shows its recovery phrase"));
     }
-    Ok(kept(&keystore, &entry, hrp, "without its passphrase, only the recovery phrase restores it"))
+    Ok(stored_report(
+        &keystore,
+        &entry,
+        hrp,
+        "without its passphrase, only the recovery phrase restores it",
+    ))
 }
 
-/// A new phrase whose key is in this shard. Takes as many tries as there are shards, on average.
+/// Generates recovery phrases until one yields a key in `shard`. On average, this takes as many
+/// tries as there are shards.
 fn phrase_in(shard: ShardAddress) -> Result<Phrase, Failure> {
     if shard.level() > 5 {
         say(&format!("searching for a key in shard {shard}, which can take minutes"));
@@ -61,8 +68,8 @@ pub(super) fn phrase(context: &Context, flags: &ShowPhrase) -> Result<Report, Fa
     Ok(Report::new("", json!({ "name": name.as_str() })))
 }
 
-/// Shows a phrase if standard error is a terminal: anything else may be a log. Returns whether it
-/// is.
+/// Prints a recovery phrase, but only if standard error is a terminal, because anything else may be
+/// a log. Returns whether it was printed.
 fn show_phrase(name: &KeyName, phrase: &Phrase) -> bool {
     let is_terminal = io::stderr().is_terminal();
     if is_terminal {
@@ -107,12 +114,17 @@ pub(super) fn recover(context: &Context, flags: &Recover) -> Result<Report, Fail
         _ => error.into(),
     })?;
     if hrp == Hrp::Dev {
-        // On a new machine the wallet knows no network yet, and the address would look like a
-        // stranger's.
+        // On a new machine the wallet knows no network yet, so the user would not recognise the
+        // address with its development prefix.
         say("this is the key's address on development networks; after `smt-node join`, `wallet \
              list` shows the one that you know");
     }
-    Ok(kept(&keystore, &entry, hrp, "keep the recovery phrase, as this file does not have it"))
+    Ok(stored_report(
+        &keystore,
+        &entry,
+        hrp,
+        "keep the recovery phrase, as this file does not have it",
+    ))
 }
 
 pub(super) fn import(context: &Context, flags: &Import) -> Result<Report, Failure> {
@@ -124,11 +136,11 @@ pub(super) fn import(context: &Context, flags: &Import) -> Result<Report, Failur
     };
     let passphrase = flags.passphrase.ask_new(name.as_str())?;
     let entry = keystore.create(&name, &seed, &passphrase, Cost::DEFAULT)?;
-    Ok(kept(&keystore, &entry, hrp, "without its passphrase the key is lost"))
+    Ok(stored_report(&keystore, &entry, hrp, "without its passphrase the key is lost"))
 }
 
-/// The requested name if it is free, or the first free `key-N`. Checked before asking for a
-/// passphrase.
+/// Returns the requested name if it is free, or the first free `key-N` if none is requested.
+/// Callers check this before they ask for a passphrase.
 pub(super) fn free_name(keystore: &Keystore, asked: Option<&KeyName>) -> Result<KeyName, Failure> {
     if let Some(name) = asked {
         return if keystore.path(name).exists() {
@@ -147,7 +159,7 @@ pub(super) fn free_name(keystore: &Keystore, asked: Option<&KeyName>) -> Result<
     }
 }
 
-fn kept(keystore: &Keystore, entry: &KeyEntry, hrp: Hrp, advice: &str) -> Report {
+fn stored_report(keystore: &Keystore, entry: &KeyEntry, hrp: Hrp, advice: &str) -> Report {
     let address = entry.address.to_bech32(hrp);
     let file = keystore.path(&entry.name).display().to_string();
     Report::new(

@@ -1,4 +1,5 @@
-//! Open payments: signed here, but the user has not seen their outcome.
+//! `wallet open` and `wallet finish`. A payment is *open* if this wallet has signed it, but the
+//! user has not seen its outcome yet.
 
 use super::{Context, account_or_only_key, memo_text};
 use crate::wallet::cli::{Finish, Open};

@@ -30,7 +30,7 @@ use std::time::Duration;
 /// Interval between queries while waiting for a proof.
 const POLL: Duration = Duration::from_secs(1);
 
-/// The signing key. Read before any lock is taken.
+/// Loads the signing key, which may prompt for a passphrase. Call this before taking any lock.
 pub(crate) fn signing_key(
     wallet_dir: &Path,
     from: Option<&KeyName>,
@@ -49,15 +49,15 @@ fn request(what: &What, payee: Address, amount: Amount, again: bool, seq: Option
     }
 }
 
-/// Names the fee before anything is signed.
+/// Tells the user the fee, before anything is signed.
 fn announce_fee(network: &Network) {
     if network.fee() > Amount::ZERO {
         say(&format!("this network charges a fee of {} for each payment", network.fee()));
     }
 }
 
-/// The most that an account can pay. It is at least 1, so that an account without money is refused
-/// like any other that has too little.
+/// Returns the largest amount that an account can pay after the fee. The result is at least 1, so
+/// that an empty account gets the usual error about insufficient funds.
 fn all_of(context: &Context, network: &Network, payer: &Address) -> Result<Amount, Failure> {
     let balance = Amount(context.remote.account(&network.show(payer))?.balance.0);
     Ok(balance.checked_sub(network.fee()).unwrap_or_default().max(Amount(1)))
@@ -69,7 +69,7 @@ fn patience(until: &Until, payee: &Address) -> Patience {
     Patience::new(wait.into(), Duration::from_secs(seconds.into()))
 }
 
-/// Polls until a proof covers the payment.
+/// With `--wait proven`, polls until a proof covers the payment. Otherwise returns `sent` at once.
 fn until_proven(
     context: &Context,
     until: &Until,
@@ -85,7 +85,7 @@ fn until_proven(
             return Err(SendError::Unfinished { seq, id, stage: Some(stage), waits: None, cause });
         }
         std::thread::sleep(POLL);
-        // An endpoint that does not answer may do so before the deadline.
+        // Ignore errors, because the endpoint may answer again before the deadline.
         let found = context.remote.call::<GetTransaction>(&ById { id: id.into() });
         stage = found.ok().and_then(|found| Progress::parse(found.stage.word())).unwrap_or(stage);
     }
@@ -105,7 +105,8 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     let earlier = keyed.map_err(IntoFailure::into_failure)?.flatten();
     let amount = match (flags.what.amount, &earlier) {
         (Sum::Of(amount), _) => amount,
-        // The balance has changed since the first command with this key.
+        // Reuse the amount of the first command with this idempotency key, because the balance has
+        // changed since.
         (Sum::All, Some(first)) => first.signed.payment.amount,
         (Sum::All, None) => all_of(context, &network, &key.public().address())?,
     };
@@ -126,11 +127,17 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
         .transpose()?;
     let sent = sender.send(&key, &request, patience);
     drop(reservation);
-    told(&sender, sent.and_then(|sent| until_proven(context, &flags.until, patience, sent)))
+    report_outcome(
+        &sender,
+        sent.and_then(|sent| until_proven(context, &flags.until, patience, sent)),
+    )
 }
 
-/// Pays an object for another command, and returns the report with the object's verified answer.
-/// Until the caller notes the report or the refusal, an equal request continues this payment.
+/// Pays an object on behalf of another command. Returns the report and the object's verified
+/// answer.
+///
+/// Until the caller marks the report or the refusal as reported, an equal request continues this
+/// payment instead of making a new one.
 pub(crate) fn pay(
     network: &Network,
     remote: &Remote,
@@ -146,7 +153,7 @@ pub(crate) fn pay(
         request.idempotency_key.as_deref().filter(is_new).map(reserve).transpose()?;
     let sent = sender.send(key, request, Patience::new(Progress::Credited, timeout));
     let answer = sent.as_ref().ok().and_then(|sent| sent.paid.as_ref()?.answer.clone());
-    Ok((told(&sender, sent)?, answer.unwrap_or_default()))
+    Ok((report_outcome(&sender, sent)?, answer.unwrap_or_default()))
 }
 
 fn on_resend(seq: Seq, id: PaymentId) {
@@ -170,18 +177,23 @@ pub(super) fn submit(context: &Context, flags: &Submit) -> Result<Report, Failur
         &signed.payment.payee,
     );
     let sent = sender.submit(&signed, patience);
-    told(&sender, sent.and_then(|sent| until_proven(context, &flags.until, patience, sent)))
+    report_outcome(
+        &sender,
+        sent.and_then(|sent| until_proven(context, &flags.until, patience, sent)),
+    )
 }
 
-/// The report about a sent payment.
-pub(super) fn told(
+/// Turns the outcome of sending a payment into a report, or into a failure that tells whether the
+/// payment was made.
+pub(super) fn report_outcome(
     sender: &Sender<'_>,
     outcome: Result<Sent, SendError>,
 ) -> Result<Report, Failure> {
     match outcome {
         Ok(sent) => Ok(paid(sender, &sent)),
         Err(error) => {
-            // Unless the payment is settled, the same command continues it.
+            // Mark the payment as reported only if its outcome is final. Any other payment stays
+            // open in the journal, so that repeating the command continues it.
             let settled = error.settled();
             let seq = match &error {
                 SendError::Unfinished { seq, .. } => Some(*seq),
@@ -228,7 +240,8 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
             Progress::Credited if answer.is_some() => {
                 ("paid", "\naccepted by the object; receipt verified".into())
             }
-            // No receipt proves these stages.
+            // A receipt proves only that a payment is final. For any later stage we have only the
+            // node's word, and the text says so.
             _ => ("paid", format!("\n{stage}, according to the node")),
         };
         format!("{verb} {} to {payee}\nfinal{epoch}; receipt verified{more}", payment.amount)
@@ -239,7 +252,7 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
         human.push_str(&format!("\nfee {}", network.fee()));
     }
     human.push_str(&format!("\npayment {id}\nseq {}", payment.seq));
-    // The genesis is pinned, so its key is valid.
+    // Reading the verifying key cannot fail, because the pinned genesis has been validated.
     let key =
         (sent.stage == Progress::Proven).then(|| LightKey::of(network.genesis()).ok().flatten());
     let trust = key.flatten().map(|key| key.trust);
@@ -293,7 +306,8 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
             announce_fee(&network);
             payee_of(&context.dir, network.hrp(), &flags.what.to)?
         }
-        // Signing works offline. Without a genesis, the number tells the kind of network.
+        // Signing must work offline. Without the genesis, derive the address prefix from the
+        // network's number.
         Err(NetworkError::Unknown(_)) => {
             payee_of(&context.dir, NetworkKind::of_number(id).hrp(), &flags.what.to)?
         }
@@ -302,7 +316,7 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
     let request = request(&flags.what, payee, amount, flags.again, Some(flags.seq));
     let key = SecretKey::from_seed(*payer_seed(context, &flags.payer)?.as_bytes());
     request.check(&key.public().address()).map_err(IntoFailure::into_failure)?;
-    // The check has refused a longer one.
+    // Nothing is truncated here, because `check` has rejected a memo that is too long.
     let memo = Bounded::truncated(request.memo.clone());
     let payment = Payment {
         network: id,
@@ -311,8 +325,8 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
         payee,
         amount,
         memo,
-        // Not random: signing the same terms at the same seq on another machine must give the same
-        // payment, not a conflict.
+        // The nonce is fixed, so that signing the same terms at the same seq on another machine
+        // yields the same payment instead of a conflict.
         nonce: 0,
     };
     let journal = Journal::open(&folder::network_dir(&context.dir, id), id, key.public().address());
@@ -332,7 +346,7 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
     ))
 }
 
-/// Records a payment that is signed offline.
+/// Records a payment that was signed offline in the journal.
 fn record(
     journal: &Journal,
     request: &Request,
@@ -341,7 +355,8 @@ fn record(
     let lock = block_on(
         journal.lock(Patience::new(Progress::Received, Duration::from_secs(30)).deadline),
     )?;
-    // An equal payment at another seq may be meant, if someone gave a wrong seq.
+    // Fail if an equal payment is still open at another seq, because the user may mean that payment
+    // and have given the wrong seq.
     send::earlier(journal, request)?;
     Ok(lock.record(Entry { signed, key: None })?.signed)
 }

@@ -21,7 +21,7 @@ pub(super) fn shield(context: &Context, flags: &Shield) -> Result<Report, Failur
         idempotency_period: Duration::from_secs(flags.once.idempotency_period),
         again: flags.once.again,
     };
-    smt_private::shield(&node, &created(context, &node)?, &seeds, &deposit)
+    smt_private::shield(&node, &existing_pool(context, &node)?, &seeds, &deposit)
 }
 
 pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
@@ -69,7 +69,7 @@ fn pay(
     again: bool,
 ) -> Result<Report, Failure> {
     let seeds = seeds(context, None, payer)?;
-    smt_private::Payer::new(node, &created(context, node)?, &seeds)?.pay(request, again)
+    smt_private::Payer::new(node, &existing_pool(context, node)?, &seeds)?.pay(request, again)
 }
 
 pub(super) fn account(context: &Context, action: &Account) -> Result<Report, Failure> {
@@ -81,15 +81,15 @@ pub(super) fn account(context: &Context, action: &Account) -> Result<Report, Fai
         }
         Account::Balance(flags) => {
             let (node, key, seeds) = viewer(context, flags)?;
-            report::balance(&node, &created(context, &node)?, &key, seeds.as_ref())
+            report::balance(&node, &existing_pool(context, &node)?, &key, seeds.as_ref())
         }
         Account::History(flags) => {
             let (node, key, _) = viewer(context, flags)?;
-            report::history(&node, &created(context, &node)?, &key)
+            report::history(&node, &existing_pool(context, &node)?, &key)
         }
         Account::Finish { owner, timeout } => {
             let (node, seeds) = (node(context, *timeout)?, owner.seeds(context)?);
-            smt_private::Payer::new(&node, &created(context, &node)?, &seeds)?.finish()
+            smt_private::Payer::new(&node, &existing_pool(context, &node)?, &seeds)?.finish()
         }
         Account::ViewingKey { owner, out, prefix } => {
             let key = viewing_key(&owner.seeds(context)?).to_bech32(hrp(context, prefix)?);
@@ -104,8 +104,8 @@ pub(super) fn account(context: &Context, action: &Account) -> Result<Report, Fai
     }
 }
 
-/// The node, the key that reads the account, and the owner's secrets unless a viewing key was
-/// given.
+/// Returns what is needed to read a private account: the node, the viewing key, and the owner's
+/// secrets. The secrets are `None` if the user gave a viewing key.
 fn viewer(context: &Context, flags: &View) -> Result<(Node, ViewingKey, Option<Seeds>), Failure> {
     let node = node(context, flags.timeout)?;
     let Some(path) = &flags.viewing_key else {
@@ -119,9 +119,8 @@ fn viewer(context: &Context, flags: &View) -> Result<(Node, ViewingKey, Option<S
 
 pub(super) fn pool(context: &Context, action: &Pool) -> Result<Report, Failure> {
     match action {
-        Pool::Show(timeout) => {
-            node(context, *timeout).and_then(|node| report::pool(&node, &created(context, &node)?))
-        }
+        Pool::Show(timeout) => node(context, *timeout)
+            .and_then(|node| report::pool(&node, &existing_pool(context, &node)?)),
         Pool::Create(flags) => {
             let node = node(context, flags.timeout)?;
             let pool = NetworkPool::of(&node)?;
@@ -140,8 +139,9 @@ pub(super) fn pool(context: &Context, action: &Pool) -> Result<Report, Failure> 
     }
 }
 
-/// The network's pool. On a development network, the first wallet that needs it creates it.
-fn created(context: &Context, node: &Node) -> Result<NetworkPool, Failure> {
+/// Returns the network's pool, which must exist. On a development network, the first wallet that
+/// needs the pool creates it.
+fn existing_pool(context: &Context, node: &Node) -> Result<NetworkPool, Failure> {
     let pool = NetworkPool::of(node)?;
     match pool.exists(node)? {
         true => {}
@@ -173,7 +173,8 @@ impl Owner {
     }
 }
 
-/// Both secrets of a key in the wallet. `name` takes the place of `--from`.
+/// Unlocks the public and the private secret of a key in the wallet. `name` takes precedence over
+/// `--from`.
 fn seeds(context: &Context, name: Option<&KeyName>, payer: &Payer) -> Result<Seeds, Failure> {
     if payer.key_file.is_some() {
         let text = "a key file can pay only in public; private money needs a key from `wallet \

@@ -1,4 +1,7 @@
-//! Receipts, the genesis, and forgetting a network.
+//! The commands that fetch and verify receipts, fetch the genesis, and forget a network.
+//!
+//! A *history receipt* proves that a *record* (a payment, a credit or an operation) is part of a
+//! shard's history.
 
 use super::restarted;
 use super::{Context, account_of, cbor_text, memo_text, read_input, write_out};
@@ -20,7 +23,8 @@ use std::time::{Duration, Instant};
 /// Longest wait for an object's reply.
 const REPLY_PATIENCE: Duration = Duration::from_secs(30);
 
-/// Longest wait for a record to reach a cut, and the pause between two requests.
+/// The longest wait for a record to be included in a cut. `PAUSE` is the interval between requests
+/// meanwhile.
 const CUT_PATIENCE: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_millis(250);
 
@@ -74,7 +78,7 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
     write_out(flags.out.as_deref(), &bytes, report)
 }
 
-/// Fetches the receipt of a record, and waits if it has yet to reach a cut.
+/// Fetches the history receipt of a record, and waits if the record is not in a cut yet.
 fn history_receipt(context: &Context, query: &RecordQuery) -> Result<Vec<u8>, Failure> {
     let started = Instant::now();
     loop {
@@ -209,7 +213,9 @@ fn credit_report(hrp: Hrp, credit: &Credit, shard: ShardAddress) -> (Vec<String>
     let memo: &[u8] = if let Content::Memo(memo) = &credit.content { memo } else { &[] };
     let outcome = credit.outcome();
     let what = match &outcome {
-        // Unlike a reply, this has the id of one of the payer's own messages.
+        // When an object is destroyed, the credit with its remaining balance carries an outcome,
+        // just as a reply does. Tell them apart by the id: that of the last credit is derived from
+        // the paying object's own address and seq.
         Some(_) if credit.payment == PaymentId::of_message(&credit.payer, *seq) => {
             format!("was destroyed, and has left its balance of {amount} to {payee}")
         }
@@ -233,7 +239,8 @@ fn credit_report(hrp: Hrp, credit: &Credit, shard: ShardAddress) -> (Vec<String>
     } else {
         "it has left the payer's shard"
     };
-    // To the buyer who reads the receipt of an outcome, the payer would be the buyer.
+    // Avoid the words "the payer's shard" if the credit is an object's reply. The payer of a reply
+    // is the object, but the user who has paid the object would take "payer" to mean themselves.
     let place = if outcome.is_some() && !has_arrived { "this outcome is final" } else { place };
     let json = json!({
         "record": "credit", "payer": payer, "payee": payee, "amount": amount.to_string(), "seq": seq.to_string(),

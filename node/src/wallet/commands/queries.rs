@@ -64,7 +64,7 @@ pub(super) fn one_balance(
         }
         Err(failure) => return Err(failure),
     };
-    // The list is bounded, and each amount is below 2^64: the sum fits.
+    // The sum fits in a `u128`, because the list is bounded and each amount is below 2^64.
     let incoming: u128 = account.incoming.iter().map(|payment| u128::from(payment.amount.0)).sum();
     let mut line = format!("{label}  {}", account.balance);
     if incoming > 0 {
@@ -173,21 +173,23 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
     ))
 }
 
-/// What an object offers, according to the node. `None` if it has been removed.
+/// Fetches an object's description without verifying it. Returns `None` if that fails, for example
+/// because the object has been removed.
 fn description_of(context: &Context, object: &str) -> Option<Description> {
     let info = context.remote.call::<GetObject>(&ObjectQuery { object: object.into() }).ok()?;
     Description::read(&info.description).ok()
 }
 
-/// This wallet's payments that are missing in the node's newest page, newest first.
+/// This wallet's payments that are missing from the node's newest page of history, newest first.
 #[derive(Default)]
 struct Own {
-    /// With a receipt, but not in a cut yet, or deleted by the node.
+    /// Payments for which the wallet has a receipt, but which are not in a cut yet or which the
+    /// node has pruned.
     paid: Vec<HistoryEntry>,
     open: Vec<Open>,
 }
 
-/// A payment not known to be final.
+/// A payment that is not known to be final.
 struct Open {
     seq: Seq,
     id: PaymentId,
@@ -196,6 +198,7 @@ struct Open {
     is_certified: bool,
 }
 
+/// Collects the payments in the wallet's journal that the node's `page` of history lacks.
 fn own_payments(
     network: &Network,
     address: Address,
@@ -203,8 +206,10 @@ fn own_payments(
     limit: usize,
 ) -> Result<Own, Failure> {
     let journal = network.journal(address);
-    // Cuts have an account's payments in order, so older ones are on this page or an earlier one,
-    // if the node keeps them.
+    // Find the seq up to which the wallet's certified payments can be skipped. Cuts include an
+    // account's payments in order of seq. So a certified payment at or below the page's highest
+    // outgoing seq is already in the node's history, on this page or an older one, unless it was
+    // pruned.
     let outs = page
         .entries
         .iter()
@@ -233,7 +238,7 @@ fn own_payments(
         if own.paid.len() >= limit {
             break;
         }
-        // It was verified before it was stored.
+        // The receipt was verified before it was stored, so decoding it is enough.
         let receipt = Receipt::from_bytes(&receipt, MAX_RECEIPT_BYTES)
             .map_err(|error| ProofError::from(error).into_failure())?;
         let epoch = receipt.applied.iter().map(|part| part.open_epoch.0).max().unwrap_or_default();

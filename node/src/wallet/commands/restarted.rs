@@ -1,8 +1,11 @@
-//! Judges a receipt from before a restart: it verifies against its own network's genesis, but
+//! Decides whether a receipt from before a network's restart still counts.
+//!
+//! A *restart* continues a stopped network under a new genesis, and lists in its *report* what it
+//! did with the last payments. An old receipt verifies against its own network's genesis, but
 //! counts only if the restart has kept what it proves.
 
-use super::read_input;
 use crate::wallet::cli::VerifyReceipt;
+use crate::wallet::input::read_input;
 use smt_base::output::{Exit, Failure, Report};
 use smt_client::Network;
 use smt_types::genesis::{LastHeader, MAX_GENESIS_BYTES};
@@ -10,19 +13,20 @@ use smt_types::proof::HistoryReceipt;
 use smt_types::{Canonical as _, Digest, Receipt};
 use smt_wallet::network::read_genesis;
 
-/// The most bytes of a restart's report.
+/// The maximum size of a restart's report, in bytes.
 const REPORT_BYTES_MAX: usize = 1 << 32;
 
-/// The earlier network that a receipt belongs to, and what its successor's genesis says about the
-/// receipt's shard.
+/// The earlier network that a receipt belongs to. The other two fields come from the genesis of the
+/// network that succeeded it: `last` is the last header of the receipt's shard, and `report` is the
+/// hash of the restart's report.
 pub(super) struct Origin {
     pub(super) network: Network,
     last: LastHeader,
     report: Digest,
 }
 
-/// Finds the ancestor of `newest` that has made a receipt. Returns `None` if the receipt names no
-/// ancestor.
+/// Finds the ancestor of `newest` that issued a receipt. Returns `None` if the receipt does not
+/// belong to an ancestor.
 pub(super) fn origin_of(
     receipt: &[u8],
     newest: &Network,
@@ -46,7 +50,8 @@ pub(super) fn origin_of(
     Ok(last.map(|last| Origin { network, last: *last, report: old.report }))
 }
 
-/// The network with this genesis hash, from a file of `--old-genesis` or else from the wallet.
+/// Loads the network with this genesis hash from a file given with `--old-genesis`, or else from
+/// the wallet.
 fn earlier(hash: Digest, flags: &VerifyReceipt) -> Result<Network, Failure> {
     for path in &flags.old_genesis {
         let (genesis, found) = read_genesis(&read_input(path, MAX_GENESIS_BYTES)?, None)?;
@@ -69,7 +74,9 @@ fn earlier(hash: Digest, flags: &VerifyReceipt) -> Result<Network, Failure> {
 }
 
 impl Origin {
-    /// Passes the report of a verified receipt on if the restart has kept its payment or operation.
+    /// Checks that the restart has kept the payment or operation of a verified receipt, and fails
+    /// if it has not. `verified` is the command's output about the receipt, which is returned with
+    /// a note added.
     pub(super) fn judge(
         &self,
         mut verified: Report,
@@ -108,7 +115,8 @@ impl Origin {
         Ok(verified)
     }
 
-    /// Whether the restart's report says that a payment was made or an operation has run.
+    /// Returns whether the restart's report lists `id` as a payment that was made or an operation
+    /// that has run.
     fn is_listed(&self, id: &String, flags: &VerifyReceipt) -> Result<bool, Failure> {
         let refused = |text: &str| Failure::text(Exit::Usage, "no_report", text);
         let needed = "the receipt is genuine, but only the restart's report shows whether it \

@@ -1,5 +1,5 @@
-//! Warns before money goes into a shard that has long been silent. The payment would be final, but
-//! its payee would not get it.
+//! Warns before a payment to a shard that has been *silent*, meaning that it has signed no header,
+//! for a long time. The payment would be final, but its payee would not receive it.
 
 use smt_api::methods::{CUT_AGE_EPOCHS, CUT_AGE_SECONDS, GetGlobalCut, MethodDef as _};
 use smt_api::schema::{GlobalCut, GlobalCutQuery};
@@ -10,11 +10,12 @@ use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
 use std::time::Duration;
 
-/// The longest wait for one answer. A payment must not fail or stall because this check does.
+/// The longest wait for one answer. It is short, because this check must not stall a payment or
+/// make it fail.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Prints a warning if the payee's shard has signed nothing for twice as long as its own nodes
-/// would tolerate.
+/// Prints a warning if the payee's shard has been silent for long. The threshold is twice the time
+/// after which that shard's own nodes would consider their newest cut too old.
 pub(super) fn warn(network: &Network, remote: &Remote, payer: &Address, payee: &Address) {
     let genesis = network.genesis();
     let shard = payee.shard(genesis.level);
@@ -34,8 +35,9 @@ pub(super) fn warn(network: &Network, remote: &Remote, payer: &Address, payee: &
     }
 }
 
-/// Walks down the global cut towards a shard, as long as some part is silent. Usually that takes
-/// one query.
+/// Estimates how long `shard` has been silent. It descends through the triangles of the global cut
+/// towards the shard, and stops at the first triangle without a silent part. Usually that takes one
+/// query.
 fn silence_of(remote: &Remote, shard: ShardAddress, epoch_ms: u64) -> Option<Duration> {
     let connection = remote.connection().ok()?.with_timeout(TIMEOUT);
     let mut silence = None;
@@ -50,10 +52,11 @@ fn silence_of(remote: &Remote, shard: ShardAddress, epoch_ms: u64) -> Option<Dur
         else {
             break;
         };
-        // A triangle's time is that of its newest shard, so the shard has been silent at least
-        // since then.
+        // The time of a part is that of the newest header in it. So `shard` has signed nothing
+        // since the time of the part that contains it.
         let part = cut.parts.iter().find(|part| part.triangle.0 == inner)?;
-        // A genesis header has no time, so then the other parts show how long the network has run.
+        // A genesis header has no time. For a part that is still at genesis, use the network's age,
+        // estimated from the epochs of the other parts.
         let age_us = cut
             .parts
             .iter()

@@ -10,7 +10,7 @@ use syn::{
     Data, DataEnum, DeriveInput, Error, Field, Fields, Ident, Member, Result, Type, parse_quote,
 };
 
-/// The bodies of an implementation's items.
+/// The generated bodies of `Data::TYPE`, `Data::write` and `Data::read`.
 struct Bodies {
     described: Tokens,
     write: Tokens,
@@ -92,7 +92,8 @@ fn structure(title: &Tokens, fields: &Fields) -> Bodies {
     }
 }
 
-/// A variant's number is its place, whatever its discriminant.
+/// Generates the `Data` implementation of an enum. A variant is encoded by its position in the
+/// enum, whatever its discriminant.
 fn choice(title: &Tokens, of: &DataEnum, ascends: &Tokens) -> Bodies {
     let span = Span::mixed_site();
     let (mut cases, mut writes, mut reads) = (Vec::new(), Vec::new(), Vec::new());
@@ -124,8 +125,9 @@ fn choice(title: &Tokens, of: &DataEnum, ascends: &Tokens) -> Bodies {
     }
 }
 
-/// An expression that tells whether the discriminants ascend. An implicit one follows its
-/// predecessor, so only the others are compared.
+/// Generates a constant expression that is true if the enum's discriminants ascend. An implicit
+/// discriminant is its predecessor's plus one, so only the first and the explicit ones are
+/// compared.
 fn ascends(item: &DeriveInput, of: &DataEnum) -> Tokens {
     let lists = item.attrs.iter().filter_map(|attribute| attribute.meta.require_list().ok());
     let mut words =
@@ -148,7 +150,7 @@ fn types(fields: &Fields) -> Vec<&Type> {
     fields.iter().map(|field| &field.ty).collect()
 }
 
-/// Unnamed fields are called `0`, `1` and so on.
+/// Generates the description of `fields`. Unnamed fields are called `0`, `1` and so on.
 fn describe(fields: &Fields) -> Tokens {
     let types = types(fields);
     let names = fields.members().map(|member| match member {
@@ -158,7 +160,8 @@ fn describe(fields: &Fields) -> Tokens {
     quote!(&[#(::smt_object::description::Named { name: #names, of: <#types as ::smt_object::Data>::TYPE }),*])
 }
 
-/// The braces of a struct expression. Only the first `count` fields were written.
+/// Generates the braced part of a struct expression that reads `fields`. The generated code expects
+/// a variable `count` with the number of fields that the input contains.
 fn read_fields(fields: &Fields) -> Tokens {
     let (members, types, places) = (fields.members(), types(fields), 0..fields.len());
     quote_spanned! { Span::mixed_site() =>
@@ -166,7 +169,8 @@ fn read_fields(fields: &Fields) -> Tokens {
     }
 }
 
-/// The compiler itself refuses types that contain each other, as a cycle of constants.
+/// Fails if a type directly contains itself. Mutual recursion needs no check here, because the
+/// compiler refuses it as a cycle of constants.
 fn refuse_recursion<'a>(name: &Ident, mut fields: impl Iterator<Item = &'a Field>) -> Result<()> {
     let Some(field) = fields.find(|field| mentions(field.ty.to_token_stream(), name)) else {
         return Ok(());
@@ -178,8 +182,8 @@ fn refuse_recursion<'a>(name: &Ident, mut fields: impl Iterator<Item = &'a Field
     Err(Error::new_spanned(&field.ty, text))
 }
 
-/// A part of a longer path does not count: `old::Post` is not `Post`, and `Self::LEN` is a
-/// constant.
+/// Whether `code` refers to the type `name` or to `Self`. A segment of a longer path does not
+/// count: `old::Post` is not `Post`, and `Self::LEN` is a constant.
 fn mentions(code: Tokens, name: &Ident) -> bool {
     let tokens: Vec<_> = code.into_iter().collect();
     let is_colon =

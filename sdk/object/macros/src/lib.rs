@@ -30,7 +30,7 @@ pub fn shared_object(_: TokenStream, item: TokenStream) -> TokenStream {
     }
 }
 
-/// The second half of `#[shared_object]` on a struct.
+/// The derive macro that `#[shared_object]` adds to a struct. It generates the actual code.
 #[doc(hidden)]
 #[proc_macro_derive(SharedObject)]
 pub fn derive_object(item: TokenStream) -> TokenStream {
@@ -52,9 +52,9 @@ pub fn mutator(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 
-/// Marks the method that gets each plain payment to the object:
-/// `#[receiver(3)] pub fn paid(&mut self, payment: Payment)`. If it fails, or if there is none, the
-/// money goes back to the payer. Only the network can call it.
+/// Marks the method that receives each plain payment to the object:
+/// `#[receiver(3)] pub fn paid(&mut self, payment: Payment)`. If the method fails, or if the object
+/// has no receiver, the money goes back to the payer. Only the network can call this method.
 #[proc_macro_attribute]
 pub fn receiver(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
@@ -91,7 +91,8 @@ pub fn left(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 
-/// `#[shared_object]` removes the marks that it understands, so only others get here.
+/// Reports a method attribute that is used outside a `#[shared_object]` block. Inside such a block,
+/// the outer macro removes these attributes before they can expand.
 fn misplaced(item: TokenStream) -> TokenStream {
     refused(item, "this attribute belongs on a method in an `impl` with `#[shared_object]`")
 }
@@ -109,11 +110,12 @@ pub fn data(item: TokenStream) -> TokenStream {
         .into()
 }
 
-/// Makes a struct the row of a `Table`, and `Data`.
+/// Makes a struct usable as the row of a `Table`, and implements `Data` for it.
 ///
-/// `#[key]` marks the fields of its key, `#[key(auto)]` an integer that the table assigns. Above
-/// the struct, `#[index(by_due = (due, id))]` and `#[unique(by_name = name)]` declare indexes. They
-/// become methods of the table, through a trait with the struct's name and `Indexes`.
+/// `#[key]` marks the fields of the row's key, and `#[key(auto)]` marks an integer key that the
+/// table assigns. Above the struct, `#[index(by_due = (due, id))]` and `#[unique(by_name = name)]`
+/// declare indexes. Each index becomes a method of the table, through a generated trait such as
+/// `TaskIndexes` for a struct `Task`.
 #[proc_macro_derive(Row, attributes(key, index, unique))]
 pub fn row(item: TokenStream) -> TokenStream {
     let item = parse_macro_input!(item as DeriveInput);
@@ -122,7 +124,7 @@ pub fn row(item: TokenStream) -> TokenStream {
     quote!(#data #row).into()
 }
 
-/// Names and types of a struct's fields.
+/// Returns the names and types of a struct's fields, or an error if the fields are unnamed.
 fn named(of: &Fields) -> Result<(Vec<Ident>, Vec<Type>)> {
     if !matches!(of, Fields::Named(_)) {
         return Err(Error::new_spanned(
@@ -141,7 +143,7 @@ fn descriptions(names: &[Ident], types: &[Type]) -> Vec<Tokens> {
     names.iter().zip(types).map(description).collect()
 }
 
-/// Reads arguments into variables with their names.
+/// Generates code that decodes a method's arguments into variables of the same names.
 fn read(names: &[Ident], types: &[Type]) -> Tokens {
     let (most, places) = (names.len(), 0..names.len());
     quote_spanned! { Span::mixed_site() =>
@@ -150,7 +152,7 @@ fn read(names: &[Ident], types: &[Type]) -> Tokens {
     }
 }
 
-/// The doc comment as one line.
+/// Returns the doc comment in `attributes`, joined into one line.
 fn documentation(attributes: &[Attribute]) -> String {
     let lines = attributes.iter().filter_map(|attribute| match &attribute.meta {
         Meta::NameValue(MetaNameValue {

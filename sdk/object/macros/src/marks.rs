@@ -1,4 +1,5 @@
-//! The attributes that mark methods, and the `#[cfg]` conditions under which they count.
+//! Parses *marks*, which are the attributes such as `#[getter(1)]` or `#[init]` that expose a
+//! method, together with the `#[cfg]` conditions under which they apply.
 
 use proc_macro2::TokenStream as Tokens;
 use quote::{ToTokens, quote};
@@ -9,14 +10,14 @@ use syn::{Attribute, Error, Ident, ImplItemFn, LitBool, LitInt, Meta, Result, To
 const WITH_ID: [&str; 4] = ["getter", "mutator", "receiver", "reply"];
 const WITHOUT_ID: [&str; 3] = ["init", "joined", "left"];
 
-/// Ids from this one on are the SDK's.
+/// The lowest of the method ids that are reserved for the SDK.
 const FIRST_RESERVED: u32 = 0xFFFF_FF00;
 
 pub(crate) struct Mark {
     /// The attribute's name.
     pub(crate) kind: &'static str,
     pub(crate) meta: Meta,
-    /// A predicate for `#[cfg]`.
+    /// The `#[cfg]` predicate under which the mark applies.
     pub(crate) condition: Tokens,
 }
 
@@ -26,7 +27,7 @@ impl Mark {
         self.options().is_ok_and(|(_, word)| word.is_some())
     }
 
-    /// The id, and the word after it.
+    /// Parses the mark's arguments: the id, and the optional word after it.
     fn options(&self) -> Result<(u32, Option<Ident>)> {
         self.meta.require_list()?.parse_args_with(|input: ParseStream| {
             let id = input.parse::<LitInt>()?.base10_parse()?;
@@ -94,8 +95,8 @@ fn kind(meta: &Meta) -> Option<&'static str> {
     WITH_ID.into_iter().chain(WITHOUT_ID).find(|kind| name == *kind)
 }
 
-/// The attributes within a `cfg_attr`, or else the attribute itself, each with the predicate under
-/// which it applies.
+/// Expands `cfg_attr` recursively. Returns the attributes inside it, each with the predicate under
+/// which it applies. Any other attribute is returned as it is, with the predicate `outer`.
 fn unfold(meta: &Meta, outer: Tokens) -> Vec<(Meta, Tokens)> {
     let list = meta.require_list().ok().filter(|list| list.path.is_ident("cfg_attr"));
     let parse = |input: ParseStream| {

@@ -1,5 +1,7 @@
-//! `#[shared_object]` on an `impl`: a description and a handler for each marked method, in their
-//! [`slots`].
+//! Expands `#[shared_object]` on an `impl` block.
+//!
+//! For each method with a *mark* such as `#[getter(1)]`, it generates a description and a handler.
+//! These go into associated constants, the [`slots`], from which the struct's macro collects them.
 
 use proc_macro2::{Span, TokenStream as Tokens, TokenTree};
 use quote::{quote, quote_spanned};
@@ -26,7 +28,8 @@ pub(crate) fn attribute(mut item: ItemImpl) -> Tokens {
             (marks::condition(&method.attrs), undeclared(&object, quote!(#method)));
         checks.extend(quote!(#[cfg(#condition)] { #check }));
     }
-    // The item itself always stays, so that one mistake gives one error.
+    // Emit the `impl` block even after an error, so that one mistake does not cause further errors
+    // about missing methods.
     let slots = fill_slots(&marked).unwrap_or_else(Error::into_compile_error);
     quote! {
         #item
@@ -37,8 +40,8 @@ pub(crate) fn attribute(mut item: ItemImpl) -> Tokens {
     }
 }
 
-/// Lets a unit test, which calls the method directly, see the sizes of its arguments and its
-/// answer. This adds no code to a module.
+/// Wraps the method's body so that a unit test, which calls the method directly, can measure the
+/// sizes of its arguments and its answer. This adds no code to a compiled module.
 fn measure(mark: &Mark, method: &mut ImplItemFn) {
     let (kind, is_payable) = (mark.kind, mark.is_payable());
     let (Ok((names, types)), None) = (arguments(kind, &method.sig), method.sig.constness) else {
@@ -83,7 +86,8 @@ fn fill_slots(marked: &[(Mark, ImplItemFn)]) -> Result<Tokens> {
     Ok(filled)
 }
 
-/// The method's description, and the code that calls it. Only `init` has no id.
+/// Generates a method's dispatch entry: its description, and the handler that calls it. `id` is
+/// `None` only for `init`.
 fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
     let (kind, is_payable) = (mark.kind, mark.is_payable());
     let (signature, returns) = (&method.sig, returns(&method.sig));
@@ -95,7 +99,8 @@ fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
                 "a receiver takes one argument: `payment: Payment`",
             ));
         }
-        // With another type, the call below does not compile.
+        // Force the argument's type, so that the generated call does not compile if the method
+        // takes another one.
         types = vec![syn::parse_quote!(::smt_object::Payment)];
     }
     let mut open = Tokens::new();
@@ -127,7 +132,8 @@ fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
             quote!(::smt_object::call::no_answer::<#returns>),
         ),
     };
-    // With this span, arguments can have the names of the variables here.
+    // The `mixed_site` span keeps the generated variables from colliding with the method's
+    // arguments.
     Ok(quote_spanned! { Span::mixed_site() =>
         ::smt_object::dispatch::Entry {
             method: ::smt_object::description::Method {
@@ -149,7 +155,8 @@ fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
     })
 }
 
-/// The type and value of the slot for `#[joined]` or `#[left]`.
+/// Generates the type and value of the associated constant that holds a `#[joined]` or `#[left]`
+/// method.
 fn hook(kind: &str, signature: &Signature) -> Result<Tokens> {
     if arguments(kind, signature)?.0.len() != 1 {
         return Err(Error::new_spanned(
@@ -208,8 +215,9 @@ fn returns(signature: &Signature) -> Type {
     }
 }
 
-/// Checks that no `emit("name", …)` in the code names a declared event, because it could send
-/// another type than clients expect.
+/// Generates compile-time checks that no call `emit("name", …)` in `code` uses the name of an event
+/// that the object declares as a field. The function `emit` accepts a value of any type, so such a
+/// call could send another type than clients expect for that event.
 fn undeclared(object: &Type, code: Tokens) -> Tokens {
     let (mut checks, mut before) = (Tokens::new(), [String::new(), String::new()]);
     for token in code {

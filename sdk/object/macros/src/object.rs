@@ -1,4 +1,5 @@
-//! `#[shared_object]` on a struct: its state, and the module's entry point.
+//! Expands `#[shared_object]` on a struct into the code that loads and stores its state, and the
+//! module's entry point.
 
 use proc_macro2::{Span, TokenStream as Tokens};
 use quote::{quote, quote_spanned};
@@ -7,11 +8,13 @@ use syn::{Attribute, Error, Ident, ItemStruct, Result, Type};
 
 use crate::{documentation, named, slots};
 
-/// Most bytes of a field's name: it stands in the key of each entry.
+/// The maximum length of a field's name, in bytes. The name is part of the key of each of the
+/// field's entries.
 const NAME_BYTES_MAX: usize = 64;
 
-/// Hands the struct to [`derive()`], because the compiler applies `#[cfg]` to the input of a
-/// derive, but not to that of an attribute.
+/// Adds a derive attribute to the struct, so that [`derive()`] generates the actual code. The
+/// detour is needed for `#[cfg]`: the compiler removes disabled fields from the input of a derive
+/// macro, but not from the input of an attribute macro.
 pub(crate) fn attribute(item: &ItemStruct) -> Tokens {
     let derives_default = |attribute: &Attribute| {
         let list = attribute.meta.require_list().ok().filter(|list| list.path.is_ident("derive"));
@@ -31,7 +34,7 @@ pub(crate) fn attribute(item: &ItemStruct) -> Tokens {
             assert!(!::smt_object::dispatch::Probe::<#name>::HAS_DEFAULT, #text);
         };
     };
-    // A derived `Default` gives what a new object has anyway.
+    // A derived `Default` is allowed, because it yields the state that a new object has anyway.
     let check = (item.generics.params.is_empty() && !item.attrs.iter().any(derives_default))
         .then_some(check);
     quote!(#[derive(::smt_object::SharedObject)] #item #check)
@@ -80,7 +83,8 @@ pub(crate) fn derive(item: &ItemStruct) -> Result<Tokens> {
     })
 }
 
-/// Collects the methods of all `impl` blocks from their [`slots`], and those that fields bring.
+/// Generates the object's method table. It collects the methods of all `impl` blocks from their
+/// [`slots`], and the methods that the types of its fields provide.
 fn methods(name: &Ident, fields: &[Type]) -> Tokens {
     let slots = slots::all();
     let [joined, left] = ["joined", "left"].map(slots::only);

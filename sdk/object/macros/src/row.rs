@@ -10,11 +10,13 @@ use syn::{
     Result, Token, Type,
 };
 
-/// Most bytes of an index's name: it stands in the key of each entry.
+/// The maximum length of an index's name, in bytes. The name is part of the key of each of the
+/// index's entries.
 const NAME_BYTES_MAX: usize = 64;
-/// Most fields of a key or an index.
+/// The maximum number of fields in a key or an index.
 const PARTS_MAX: usize = 6;
-/// The methods of `Table`, which would hide an index with their name.
+/// The names of `Table`'s own methods. An index cannot have one of them, because the method would
+/// shadow the index's accessor.
 const TAKEN: &str = "contains get insert insert_with_key is_empty iter keys len prefix query \
                      range remove starts_with try_insert try_update update";
 
@@ -25,7 +27,8 @@ const USAGE: &str =
 struct Part {
     name: Ident,
     of: Type,
-    /// The field is an `Option` of this type, and `None` leaves the row out.
+    /// Whether the field's type is `Option<of>`. A row whose field is `None` is left out of the
+    /// index.
     is_optional: bool,
 }
 
@@ -77,7 +80,7 @@ pub(crate) fn derive(item: &DeriveInput) -> Result<Tokens> {
     })
 }
 
-/// The fields with `#[key]`, and whether that is `#[key(auto)]`.
+/// Returns the fields that are marked with `#[key]`, and whether the mark is `#[key(auto)]`.
 fn key(row: &Ident, fields: &Fields) -> Result<(Vec<Part>, bool)> {
     let (mut parts, mut is_auto) = (Vec::new(), false);
     for field in fields {
@@ -153,8 +156,9 @@ fn listed(meta: &ParseNestedMeta) -> Result<Vec<Ident>> {
 
 fn part(name: Ident, fields: &Fields) -> Part {
     let Some(field) = fields.iter().find(|field| field.ident.as_ref() == Some(&name)) else {
-        // The row and its indexes still exist. The name is no type, and the compiler reports no
-        // uses of a type that it cannot find.
+        // Report the unknown field, but still generate the row and its indexes, to avoid follow-up
+        // errors. The field's name serves as a placeholder type, because the compiler reports
+        // nothing about the uses of a type that it cannot find.
         let error = Error::new_spanned(&name, format!("the row has no field `{name}`"))
             .into_compile_error();
         return Part { of: Type::Verbatim(quote!((#error, #name))), name, is_optional: false };
@@ -182,7 +186,7 @@ fn type_of(parts: &[Part]) -> Tokens {
     if parts.len() == 1 { quote!(#(#types)*) } else { quote!((#(#types),*)) }
 }
 
-/// Writes the fields as a value of [`type_of`], without cloning them.
+/// Generates code that encodes the fields as a value of [`type_of`], without cloning them.
 fn write(parts: &[Part]) -> Tokens {
     let (span, count) = (Span::mixed_site(), parts.len());
     let values: Vec<_> =
@@ -216,7 +220,8 @@ fn refuse_unordered(Part { name, of, .. }: &Part) -> Tokens {
     quote_spanned!(name.span() => const _: () = assert!(::smt_object::table::is_ordered(<#of as ::smt_object::Data>::TYPE), #text);)
 }
 
-/// The number passes through its bytes, so that the key can also be a newtype.
+/// Generates `set_number`, which assigns an automatic key. The number is encoded and decoded again,
+/// so that the key can also be a newtype around an integer.
 fn set_number(Part { name, of, .. }: &Part) -> Tokens {
     let check = quote_spanned! { name.span() =>
         const _: () = assert!(<#of as ::smt_object::Data>::TYPE.is_integer(), "an automatic key is an integer, such as `u64`");
@@ -229,7 +234,7 @@ fn set_number(Part { name, of, .. }: &Part) -> Tokens {
     }
 }
 
-/// A trait that gives the table a method for each index.
+/// Generates the trait that gives the table a method for each index.
 fn accessors(DeriveInput { ident: row, vis, .. }: &DeriveInput, indexes: &[Index]) -> Tokens {
     let (name, text) =
         (format_ident!("{row}Indexes"), format!("The indexes of a table of [`{row}`]."));

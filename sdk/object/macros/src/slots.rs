@@ -1,21 +1,29 @@
-//! How the struct's macro finds methods that it cannot see.
+//! Lets the struct's macro find the methods in `impl` blocks, which it cannot see.
 //!
-//! A macro sees only its own item, and may keep no state. So each `impl` block puts its methods
-//! into associated constants, the *slots*, whose names follow from the ids. The struct's macro
-//! names every slot, and a trait supplies those that no block has defined. The compiler refuses a
-//! slot that is defined twice and prints its name, so the names are written as messages.
+//! A macro sees only its own item. It cannot keep state between expansions, because that would
+//! break incremental builds. Collecting the methods in a linker section would need different code
+//! for modules and for tests.
+//!
+//! So each `impl` block puts its methods into associated constants, the *slots*, whose names are
+//! derived from the method ids. The struct's macro refers to every possible slot, and a trait
+//! supplies empty defaults for the slots that no block has defined. The compiler refuses a slot
+//! that is defined twice and prints its name, so the names are worded as error messages.
+//!
+//! There can only be a limited number of slots. Each *small* id, up to 255, has its own. All
+//! *large* ids of one block share a slot, which is chosen by the lowest of them. So two blocks can
+//! clash even if their ids differ.
 
 use quote::format_ident;
 use syn::Ident;
 
-/// Each id below this has a slot of its own.
+/// The number of small ids. Each id below this bound has a slot of its own.
 pub(crate) const OWN: u32 = 256;
 
-/// A block's larger ids share one of so many slots. It is prime, so that blocks that start at round
-/// numbers get different ones.
+/// The number of slots for large ids. All large ids of one block share one of these slots. The
+/// number is prime, so that blocks whose ids start at round numbers get different slots.
 const SHARED: u32 = 251;
 
-/// The slot of an id. For a large one, pass the lowest large id of its block.
+/// Returns the name of the slot for `id`. For a large id, pass the lowest large id of its block.
 pub(crate) fn of(id: u32) -> Ident {
     if id < OWN {
         format_ident!("only_one_method_can_have_the_id_{id}")
@@ -24,12 +32,12 @@ pub(crate) fn of(id: u32) -> Ident {
     }
 }
 
-/// The slot of a mark without an id.
+/// Returns the name of the slot for an attribute that has no id, such as `init`.
 pub(crate) fn only(mark: &str) -> Ident {
     format_ident!("only_one_method_can_be_marked_{mark}")
 }
 
-/// The slots of all methods in a description.
+/// Returns the names of all slots that can hold methods for the program's description.
 pub(crate) fn all() -> Vec<Ident> {
     (0..OWN + SHARED).map(of).chain([only("init")]).collect()
 }

@@ -9,7 +9,8 @@ pub(crate) fn sha256(bytes: &[u8]) -> [u8; 32] {
     digest(&SHA256, bytes).as_ref().try_into().expect("a SHA-256 hash has 32 bytes")
 }
 
-/// Follows the strict rules, which also refuse a key or an `R` of small order.
+/// Verifies an Ed25519 signature by the strict rules, which also refuse a key or an `R` of small
+/// order.
 pub(crate) fn ed25519_verify(key: &[u8], message: &[u8], signature: &[u8]) -> bool {
     let (Ok(key), Ok(signature)) = (VerifyingKey::try_from(key), Signature::from_slice(signature))
     else {
@@ -18,9 +19,9 @@ pub(crate) fn ed25519_verify(key: &[u8], message: &[u8], signature: &[u8]) -> bo
     key.verify_strict(message, &signature).is_ok()
 }
 
-/// The length tells the two forms of a signature apart. One in DER has 64 bytes only if r and s
-/// happen to begin with five or more zero bytes together, which is less likely than one in a
-/// hundred billion.
+/// Verifies a P-256 signature, which is taken as raw r and s if it has 64 bytes, and as DER
+/// otherwise. A DER signature has 64 bytes only if r and s together begin with five or more zero
+/// bytes, which is less likely than one in a hundred billion.
 pub(crate) fn p256_verify(key: &[u8], message: &[u8], signature: &[u8]) -> bool {
     let form =
         if signature.len() == 64 { &ECDSA_P256_SHA256_FIXED } else { &ECDSA_P256_SHA256_ASN1 };

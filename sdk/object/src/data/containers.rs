@@ -1,4 +1,8 @@
-//! The standard types that hold other values.
+//! Implements `Data` for the standard containers and tuples.
+//!
+//! `Vec<u8>` is encoded as a byte string and not as an array of numbers, so that the obvious type
+//! for bytes is also the cheapest. As a consequence, an upgrade cannot widen a `Vec<u8>` to a
+//! `Vec<u16>`.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -6,8 +10,8 @@ use super::{Data, write_array};
 use crate::cbor::{self, Malformed, Reader, Writer};
 use crate::description::Type;
 
-/// `None` is null. A value that can itself be null is wrapped in a tuple, which tells `Some(None)`
-/// from `None`.
+/// `None` is encoded as null. A value that can itself be null is wrapped in a tuple, which
+/// distinguishes `Some(None)` from `None`.
 impl<T: Data> Data for Option<T> {
     const TYPE: &'static Type =
         &Type::Option(if T::TYPE.can_be_null() { <(T,)>::TYPE } else { T::TYPE });
@@ -71,7 +75,8 @@ impl<T: Data> Data for VecDeque<T> {
     }
 }
 
-/// Items can come in any order, because clients do not know a type's `Ord`. None may come twice.
+/// Decoding accepts the items in any order, because clients do not know the type's `Ord`. It
+/// refuses duplicates.
 impl<T: Data + Ord> Data for BTreeSet<T> {
     const TYPE: &'static Type = &Type::Set(T::TYPE);
     fn write(&self, to: &mut Writer) {
@@ -86,7 +91,8 @@ impl<T: Data + Ord> Data for BTreeSet<T> {
     }
 }
 
-/// An array of pairs. Keys can come in any order, but not twice.
+/// A map is encoded as an array of pairs. Decoding accepts the keys in any order, but refuses
+/// duplicates.
 impl<K: Data + Ord, V: Data> Data for BTreeMap<K, V> {
     const TYPE: &'static Type = &Type::Map(K::TYPE, V::TYPE);
     fn write(&self, to: &mut Writer) {
@@ -107,7 +113,8 @@ impl<K: Data + Ord, V: Data> Data for BTreeMap<K, V> {
     }
 }
 
-/// Implements `Data` for each tuple from the parts in brackets plus one, up to all parts.
+/// Implements `Data` for tuples of every length, recursively. Each step implements it for the parts
+/// in brackets plus the next one, then moves that part into the brackets.
 macro_rules! tuples {
     ([$($done:tt)*]) => {};
     ([$($part:ident $place:tt)*] $last:ident $last_place:tt $($rest:tt)*) => {

@@ -1,5 +1,5 @@
-//! Integers and floats. A number has the same bytes in each type that holds it, so an upgrade can
-//! widen a type.
+//! Implements `Data` for integers and floats. A number has the same encoding in every type that can
+//! hold it, so an upgrade can widen a type.
 
 use super::Data;
 use crate::cbor::{self, Malformed, Reader, Writer};
@@ -34,7 +34,8 @@ integers!(u8 {
     }
 } => unsigned);
 
-/// The major type and number of an integer that CBOR has: from −2⁶⁴ to 2⁶⁴ − 1.
+/// Returns the CBOR major type and number for an integer, or `None` if it is outside CBOR's range
+/// of −2⁶⁴ to 2⁶⁴ − 1.
 fn head(number: impl TryInto<i128>) -> Option<(u8, u64)> {
     let number = number.try_into().ok()?;
     let (major, number) =
@@ -44,7 +45,7 @@ fn head(number: impl TryInto<i128>) -> Option<(u8, u64)> {
 
 macro_rules! wide_integers {
     ($($type:ident),+) => { $(
-        /// A number beyond CBOR's integers is a string of 16 bytes, big-endian.
+        /// A number outside CBOR's integer range is encoded as a big-endian string of 16 bytes.
         impl Data for $type {
             const TYPE: &'static Type = &Type::Plain(stringify!($type));
             fn write(&self, to: &mut Writer) {
@@ -71,10 +72,11 @@ wide_integers!(u128, i128);
 impl Data for f64 {
     const TYPE: &'static Type = &Type::Plain("f64");
     fn write(&self, to: &mut Writer) {
-        // "Not a number" has many bit patterns. One is used.
+        // NaN has many bit patterns, so always write the canonical one.
         to.put_number::<8>(cbor::FLOAT, if self.is_nan() { f64::NAN } else { *self }.to_bits());
     }
-    /// Also takes an integer that a float holds exactly: in JavaScript, 1.0 is written as 1.
+    /// Reads a float. Also accepts an integer that a float holds exactly, because JavaScript writes
+    /// 1.0 as 1.
     fn read(from: &mut Reader) -> Result<Self, Malformed> {
         if from.peek() != Some(cbor::FLOAT) {
             return whole_float(from);
@@ -104,7 +106,8 @@ impl Data for f32 {
     fn write(&self, to: &mut Writer) {
         f64::from(*self).write(to);
     }
-    /// Rounds, because most clients have only `f64`. A number that is too large is refused.
+    /// Reads an `f64` and rounds it, because most clients have no `f32`. A number that is too large
+    /// is refused.
     fn read(from: &mut Reader) -> Result<Self, Malformed> {
         let wide = f64::read(from)?;
         let number = wide as f32;

@@ -24,7 +24,8 @@ pub fn p256_verify(key: &[u8], message: &[u8], signature: &[u8]) -> bool {
     algorithms::p256_verify(key, message, signature)
 }
 
-/// Checks the lengths of the inputs, and pays for them and for the work.
+/// Checks the lengths of `inputs`. Inside a call, also charges `price` and the fuel for their
+/// bytes.
 fn admit(price: u64, inputs: &[&[u8]]) {
     if let Some(long) = inputs.iter().find(|input| input.len() > ARGUMENT_BYTES_MAX) {
         fail(

@@ -1,5 +1,9 @@
-//! Runs the calls of a unit test: counts their fuel, ends them where the network would, and rolls
-//! back those that fail.
+//! Runs the calls of a unit test natively. It counts their fuel, aborts them where the network
+//! would, and rolls back those that fail.
+//!
+//! A `Machine` executes one operation or query, and lives in a thread-local so that the host
+//! functions can reach it. It has one `Frame` for each call in the chain of nested calls between
+//! objects.
 
 use std::any::Any;
 use std::cell::RefCell;
@@ -17,38 +21,39 @@ use crate::data::Address;
 
 thread_local!(static MACHINE: RefCell<Option<Machine>> = const { RefCell::new(None) });
 
-/// One operation or query.
+/// The state of one running operation or query.
 pub(crate) struct Machine {
-    /// Shared, so that a query needs no copy.
+    /// The test's objects. They are behind an `Arc`, so that a query need not copy them.
     pub(super) shard: Arc<Shard>,
     pub(super) is_query: bool,
     pub(super) fuel: u64,
-    /// The fuel that it has begun with.
+    /// The fuel with which the operation or query started.
     fuel_max: u64,
     pub(super) event_bytes: usize,
     /// The keys that have been written.
     pub(super) changed: BTreeSet<Vec<u8>>,
-    /// The chain of calls, the running one last.
+    /// The chain of nested calls. The last frame is the running call.
     pub(super) frames: Vec<Frame>,
-    /// How many calls have begun.
+    /// The number of calls that have started so far.
     pub(super) calls: u64,
     undo: Vec<Undo>,
 }
 
 type Undo = Box<dyn FnOnce(&mut Shard)>;
 
-/// One call.
+/// The state of one call to an object.
 pub(super) struct Frame {
     pub(super) object: Address,
     pub(super) caller: Option<Address>,
     pub(super) seed: [u8; 32],
     pub(super) scratch: Scratch,
     pub(super) is_init: bool,
-    /// The money that has come with it.
+    /// The money that arrived with the call.
     pub(super) amount: u64,
-    /// Its latest payment or message, with a number if that is pending.
+    /// The latest payment or message that the call has sent. If that message is stored to await its
+    /// reply, the first element is the number under which it is stored.
     pub(super) latest: Option<(Option<u64>, Message)>,
-    /// How many of the object's methods are running within each other.
+    /// The nesting depth of the object's own methods, which can call each other directly.
     depth: i32,
 }
 
@@ -56,7 +61,7 @@ pub(super) struct Frame {
 pub(crate) enum Failure {
     /// The program has returned an error.
     Refused(Refusal),
-    /// It has panicked, or broken a rule of the network.
+    /// The program has panicked, or broken a rule of the network.
     Ended(Refusal),
 }
 
@@ -66,8 +71,8 @@ impl From<Failure> for Refusal {
     }
 }
 
-/// Runs an operation or a query, which must not panic outside of [`enter`]. Also returns the fuel
-/// that it has used.
+/// Runs `act` as an operation or a query, and returns its result and the fuel that it used. `act`
+/// must not panic outside of [`enter`].
 pub(crate) fn run<A>(
     shard: &mut Arc<Shard>,
     is_query: bool,
@@ -86,7 +91,7 @@ pub(crate) fn run<A>(
         calls,
         undo,
     };
-    // A test may read one object while it is calling another.
+    // Save any outer machine, because a test may read one object while it is calling another.
     let outer = MACHINE.replace(Some(machine));
     let answer = act();
     let machine = MACHINE.replace(outer).expect("it was set above");
@@ -94,7 +99,8 @@ pub(crate) fn run<A>(
     (answer, fuel - machine.fuel)
 }
 
-/// Runs code as one call of an object.
+/// Runs `act` as one call of `object`, in a new frame. If `act` refuses or panics, all of its
+/// changes are rolled back.
 pub(crate) fn enter<A>(
     object: Address,
     caller: Option<Address>,
@@ -155,7 +161,7 @@ pub(crate) fn enter<A>(
     outcome
 }
 
-/// Runs a method of the object that has been entered, from bytes to bytes.
+/// Runs a method of the current object with encoded arguments, and returns its encoded answer.
 pub(crate) fn handle(method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
     nest(1);
     take_arguments(arguments);
@@ -163,7 +169,7 @@ pub(crate) fn handle(method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
         .inspect(|answer| give_answer(answer))
 }
 
-/// Adds the money of a message or reply to the balance of the object that has been entered.
+/// Adds the money of a message or reply to the balance of the current object.
 pub(crate) fn receive(amount: u64) {
     with(|machine| {
         machine.frame().amount = amount;
@@ -171,7 +177,7 @@ pub(crate) fn receive(amount: u64) {
     });
 }
 
-/// Ends a pending message of the object that has been entered, unless the call fails.
+/// Removes a pending message of the current object. The message is restored if the call fails.
 pub(crate) fn end_pending(number: u64) {
     with(|machine| machine.set(|object| &mut object.pending, number, None));
 }
@@ -210,7 +216,8 @@ pub(crate) fn create(
         .inspect_err(|_| with(|machine| remove(Arc::make_mut(&mut machine.shard))))
 }
 
-/// Notes that a method begins or ends. Returns how many are running then; `None` outside of a call.
+/// Adds `step` to the nesting depth: 1 when a method begins, and -1 when it ends. Returns the new
+/// depth, or `None` outside of a call.
 pub(crate) fn nest(step: i32) -> Option<i32> {
     MACHINE.with_borrow_mut(|machine| {
         let frame = machine.as_mut()?.frame();
@@ -235,7 +242,7 @@ pub(super) fn bound(what: &str, len: usize, max: usize) {
     }
 }
 
-/// Ends the running call.
+/// Aborts the running call with a refusal, by unwinding.
 pub(super) fn end(kind: &str, text: impl Display) -> ! {
     resume_unwind(Box::new(Refusal::new(kind, text)))
 }
@@ -251,7 +258,7 @@ fn reason(panic: &(dyn Any + Send)) -> Refusal {
         .unwrap_or_else(|| Refusal::new("panicked", text.unwrap_or_default()))
 }
 
-/// Stands in for the network's hashes.
+/// A non-cryptographic stand-in for the network's hash function.
 pub(crate) fn digest(of: impl Hash) -> [u8; 32] {
     let (mut hasher, mut bytes) = (Generator::default(), [0; 32]);
     for part in bytes.as_chunks_mut().0 {
@@ -315,7 +322,7 @@ impl Machine {
         self.on_failure(move |object| drop(list(object).pop()));
     }
 
-    /// The object's counters, for a change.
+    /// Returns the current object's counters for modification, and records how to undo the change.
     pub(super) fn counters(&mut self) -> &mut Counters {
         let old = self.changing().counters;
         self.on_failure(move |object| object.counters = old);
@@ -336,7 +343,7 @@ impl Machine {
     }
 }
 
-/// Ends the running call. Outside a call, where a test prepares its data, it panics.
+/// Aborts the running call. Outside a call, where a test prepares its data, this panics instead.
 pub(super) fn fail(kind: &str, text: &str) -> ! {
     if is_running() { end(kind, text) } else { panic!("{kind}: {text}") }
 }

@@ -1,11 +1,12 @@
-//! The imports of a module, behind safe functions.
+//! Safe wrappers around the host functions that a WebAssembly module imports from the node. The
+//! module `stand_in` has the same functions for unit tests, and documents what each does.
 
 use core::cell::RefCell;
 
 use super::scratch::Scratch;
 use crate::data::Address;
 
-/// The host takes no longer texts.
+/// The longest text that the host accepts for a log line or a panic, in bytes.
 const LOG_BYTES_MAX: usize = 4096;
 
 mod smt {
@@ -258,13 +259,16 @@ pub fn groth16_verify(key: &[u8], proof: &[u8], inputs: &[[u8; 32]]) -> bool {
 }
 
 pub(crate) fn scratch<T>(act: impl FnOnce(&mut Scratch) -> T) -> T {
-    // Each call begins with fresh memory.
+    // A static needs no reset, because each call begins with fresh memory.
     thread_local!(static SCRATCH: RefCell<Scratch> = const { RefCell::new(Scratch::NEW) });
     SCRATCH.with_borrow_mut(act)
 }
 
-/// The host returns the length, or −1 if there is nothing. If the bytes do not fit, it keeps them
-/// for `arguments`.
+/// Calls a host function that returns bytes. `ask` is given a buffer and its size, and returns the
+/// length of the result, or −1 if there is none.
+///
+/// If the result does not fit, the host keeps it in place of the call's arguments. The host
+/// function `arguments` then copies it into a buffer of the right size.
 fn receive(ask: impl FnOnce(*mut u8, usize) -> i32) -> Option<Vec<u8>> {
     const ROOM: usize = 128;
     let mut bytes = Vec::with_capacity(ROOM);
@@ -272,13 +276,16 @@ fn receive(ask: impl FnOnce(*mut u8, usize) -> i32) -> Option<Vec<u8>> {
     if len > ROOM {
         return Some(arguments(len));
     }
-    // SAFETY: the host has written so many bytes.
+    // SAFETY: the host has written `len` bytes, and they fit the capacity.
     unsafe { bytes.set_len(len) };
     Some(bytes)
 }
 
-/// An entry is the length of its key, the key, and the value. The value stays in its block, because
-/// memory is never freed.
+/// Splits a state entry from the host into its key and its value. The host sends the key's length
+/// in 4 bytes, then the key, then the value.
+///
+/// The value stays in the buffer that it arrived in. A module's allocator never frees memory, so
+/// copying the value to a new buffer would waste the old one.
 fn split(mut entry: Vec<u8>) -> Option<(Vec<u8>, Vec<u8>)> {
     let end = 4 + u32::from_le_bytes(*entry.first_chunk()?) as usize;
     let key = entry[4..end].to_vec();

@@ -37,7 +37,7 @@ pub fn groth16_verify(key: &[u8], proof: &[u8], inputs: &[Element]) -> bool {
     arithmetic::verify(key, proof, inputs).unwrap_or_else(|text| fail("bad_verifying_key", &text))
 }
 
-/// Pays, and checks the inputs.
+/// Charges fuel if a call is running, and checks that each input is below the modulus.
 fn admit(inputs: &[Element], price: u64, other_bytes: usize) {
     if is_running() {
         with(|machine| machine.pay(price, size_of_val(inputs) + other_bytes));

@@ -6,9 +6,9 @@ pub(crate) type Generator = core::hash::SipHasher;
 
 pub(crate) struct Scratch {
     pub(crate) is_getter: bool,
-    /// How many payments and messages it has sent.
+    /// The number of payments and messages that the call has sent.
     pub(crate) sent: u32,
-    /// `None` until the first random number.
+    /// The random generator, which is created when the first random number is drawn.
     pub(crate) generator: Option<Generator>,
 }
 

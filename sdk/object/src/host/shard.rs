@@ -1,4 +1,4 @@
-//! The objects of a unit test.
+//! The in-memory shard that holds the objects of a unit test.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::description::Method;
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Shard {
     pub(crate) objects: BTreeMap<Address, Instance>,
-    /// Those that are published.
+    /// The published programs.
     pub(crate) programs: Vec<Program>,
     pub(crate) time: u64,
     pub(crate) ordinal: u64,
@@ -38,7 +38,7 @@ impl Program {
         self.methods.iter().find(|method| method.id == id)
     }
 
-    /// The id of its `init` or its `receiver`.
+    /// Returns the id of the program's only method of this kind, which is `init` or `receiver`.
     pub(crate) fn only(&self, kind: &str) -> Option<u32> {
         self.methods.iter().find(|method| method.kind == kind).map(|method| method.id)
     }
@@ -49,15 +49,15 @@ pub(crate) struct Instance {
     pub(crate) program: Program,
     pub(crate) owner: Address,
     pub(crate) state: BTreeMap<Vec<u8>, Vec<u8>>,
-    /// By number.
+    /// The scheduled calls, by number.
     pub(crate) scheduled: BTreeMap<u64, Scheduled>,
     pub(crate) counters: Counters,
     pub(crate) events: Vec<(String, Vec<u8>)>,
     pub(crate) paid: Vec<(Address, u64)>,
-    /// Its messages whose replies have not run, by number.
+    /// The object's messages whose replies have not been processed yet, by number.
     pub(crate) pending: BTreeMap<u64, Message>,
     pub(crate) members: BTreeMap<Address, ()>,
-    /// The test sets it, and calls neither use nor add to it.
+    /// The object's gas. Only the test sets it: calls neither use it nor add to it.
     pub(crate) gas: u64,
 }
 
@@ -90,11 +90,11 @@ pub(crate) struct Counters {
 #[derive(Debug, Clone)]
 pub(crate) struct Scheduled {
     pub(crate) time: u64,
-    /// 0 for once.
+    /// The period of a repeated call in milliseconds, or 0 for a call that runs once.
     pub(crate) every: u64,
     pub(crate) method: u32,
     pub(crate) arguments: Vec<u8>,
-    /// How often it has failed in a row.
+    /// The number of consecutive failures of the call.
     pub(crate) failures: u32,
 }
 
@@ -103,14 +103,14 @@ pub(crate) struct Message {
     pub(crate) to: Address,
     pub(crate) amount: u64,
     pub(crate) content: Content,
-    /// The gas that its sender has declared.
+    /// The gas that the sender has declared, if any.
     pub(crate) gas: Option<u64>,
     /// The method that takes the reply, and its further arguments.
     pub(crate) then: Option<(u32, Vec<u8>)>,
     /// The outcome, once it is known.
     pub(crate) reply: Option<Result<Vec<u8>>>,
-    /// The ordinal at which it or its reply was sent. `None` if the method for its reply has
-    /// failed.
+    /// The ordinal of the operation that sent the message or its reply. It is `None` if the
+    /// `#[reply]` method that handles the reply has failed.
     pub(crate) turn: Option<u64>,
 }
 

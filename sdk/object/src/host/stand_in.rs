@@ -1,4 +1,4 @@
-//! The host functions in a unit test.
+//! The host functions in a unit test. They mirror the network's, but work on a shard in memory.
 
 use std::collections::btree_map::Range;
 use std::ops::Bound::{self, Excluded, Unbounded};
@@ -25,7 +25,7 @@ fn storing<T>(price: u64, bytes: usize, act: impl FnOnce(&mut Machine) -> T) -> 
     paying(price + STORED_BYTE_FUEL * bytes as u64, 0, act)
 }
 
-/// Who calls. Ends a query without a login.
+/// The caller's address. Aborts a query that has no login.
 pub fn caller() -> [u8; 32] {
     let caller = paying(HOST_FUEL, 32, |machine| machine.frame().caller);
     caller
@@ -35,7 +35,7 @@ pub fn caller() -> [u8; 32] {
         .0
 }
 
-/// Who owns the object.
+/// The address of the object's owner.
 pub fn owner() -> [u8; 32] {
     paying(HOST_FUEL, 32, |machine| machine.object().owner.0)
 }
@@ -45,7 +45,7 @@ pub fn object() -> [u8; 32] {
     paying(HOST_FUEL, 32, |machine| machine.frame().object.0)
 }
 
-/// The call's seed. Zeros in a query.
+/// The call's seed, which is all zeros in a query.
 pub fn seed() -> [u8; 32] {
     paying(HOST_FUEL, 32, |machine| machine.frame().seed)
 }
@@ -60,12 +60,13 @@ pub fn registry() -> [u8; 32] {
     paying(HOST_FUEL, 32, |_| REGISTRY.0)
 }
 
-/// Milliseconds since 1970.
+/// The current time, in milliseconds since 1970.
 pub fn time() -> u64 {
     paying(HOST_FUEL, 0, |machine| machine.shard.time)
 }
 
-/// The calls of a unit test cannot be delayed, so it is the same time.
+/// The call's deadline. It equals the current time, because the calls of a unit test cannot be
+/// delayed.
 pub fn deadline() -> u64 {
     time()
 }
@@ -87,14 +88,14 @@ pub fn read(key: &[u8]) -> Option<Vec<u8>> {
     })
 }
 
-/// The first entry whose key is greater than `after` and begins with `prefix`. `after` begins with
-/// `prefix` too.
+/// The first entry whose key is greater than `after` and begins with `prefix`. `after` must also
+/// begin with `prefix`.
 pub fn next(prefix: &[u8], after: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
     step(prefix, (Excluded(after), Unbounded), |mut entries| entries.next())
 }
 
-/// The last entry whose key is less than `before` and begins with `prefix`. `before` begins with
-/// `prefix` too.
+/// The last entry whose key is less than `before` and begins with `prefix`. `before` must also
+/// begin with `prefix`.
 pub fn previous(prefix: &[u8], before: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
     step(prefix, (Unbounded, Excluded(before)), |mut entries| entries.next_back())
 }
@@ -130,7 +131,7 @@ fn set(key: &[u8], value: Option<&[u8]>) {
     });
 }
 
-/// Sends an event to those who watch the object. Those of a query go nowhere.
+/// Sends an event to the clients that watch the object. The events of a query are discarded.
 pub fn emit(name: &str, event: &[u8]) {
     bound("the name of an event", name.len(), 256);
     storing(WRITE_FUEL + encoding(event), name.len() + event.len(), |machine| {
@@ -153,7 +154,7 @@ pub fn fuel() -> u64 {
     paying(HOST_FUEL, 0, |machine| machine.fuel)
 }
 
-/// What the object can spend.
+/// The object's balance.
 pub fn balance() -> u64 {
     paying(READ_FUEL, 0, |machine| machine.object().counters.balance)
 }
@@ -168,7 +169,7 @@ pub fn gas() -> u64 {
     paying(READ_FUEL, 0, |machine| machine.object().gas)
 }
 
-/// Names a member, or dismisses one.
+/// Adds a member whose calls the object pays for, or removes one.
 pub fn sponsor(member: &Address, is_member: bool) {
     storing(WRITE_FUEL, member.0.len(), |machine| {
         machine.set(|object| &mut object.members, *member, is_member.then_some(()));
@@ -180,7 +181,8 @@ pub fn amount() -> u64 {
     paying(HOST_FUEL, 0, |machine| machine.frame().amount)
 }
 
-/// Pays. The memo may be a call. Ends the call if that is not possible.
+/// Pays `amount` to `payee`. The memo may encode a method call. Aborts the running call if the
+/// payment is invalid or the balance is too low.
 pub fn pay(payee: &Address, amount: u64, memo: &[u8]) {
     storing(SEND_FUEL, memo.len(), |machine| {
         let (balance, fee) = (machine.counters().balance, machine.shard.fee);
@@ -223,8 +225,11 @@ pub fn send(object: &Address, method: u32, bytes: &[u8]) {
     });
 }
 
-/// Notes the call's latest payment or message. One that calls no program has its reply at once, and
-/// is pending only after `then`.
+/// Records a payment or message as the latest one that the call has sent.
+///
+/// If it calls a program, it is also stored as *pending*, which means that it awaits a reply. A
+/// payment to a key needs no reply, because it always succeeds. It becomes pending only if `then`
+/// later names a method that should receive the outcome.
 fn post(machine: &mut Machine, to: Address, amount: u64, content: Content, calls_program: bool) {
     let (reply, turn) = ((!calls_program).then(|| Ok(().to_bytes())), Some(machine.shard.ordinal));
     let message = Message { to, amount, content, gas: None, then: None, reply, turn };
@@ -232,7 +237,8 @@ fn post(machine: &mut Machine, to: Address, amount: u64, content: Content, calls
     machine.frame().latest = Some((number, message));
 }
 
-/// Stores a pending message, under a new number if it has none.
+/// Stores a pending message under `number`, or under a new number if that is `None`. Returns the
+/// number.
 fn keep(machine: &mut Machine, number: Option<u64>, message: Message) -> u64 {
     let number = number.unwrap_or_else(|| {
         machine.counters().calls += 1;
@@ -242,7 +248,7 @@ fn keep(machine: &mut Machine, number: Option<u64>, message: Message) -> u64 {
     number
 }
 
-/// Declares the gas of the message without money that the call has just sent.
+/// Sets the gas for the message that the call has just sent. That message must carry no money.
 pub fn declare_gas(gas: u64) {
     paying(READ_FUEL, 0, |machine| {
         if !DECLARED_GAS.contains(&gas) {
@@ -282,7 +288,8 @@ pub fn then(method: u32, bytes: &[u8]) {
     });
 }
 
-/// Calls another object. Returns a byte 0 and the answer, or a byte 1 and the refusal.
+/// Calls another object. Returns the byte 0 followed by the answer, or the byte 1 followed by the
+/// refusal.
 pub fn invoke(object: &Address, method: u32, bytes: &[u8]) -> Vec<u8> {
     bound("the arguments", bytes.len(), ARGUMENT_BYTES_MAX);
     with(|machine| {
@@ -348,7 +355,8 @@ fn create(caller: Address, bytes: &[u8]) -> Result<Vec<u8>> {
         .map_err(seen_by_caller)
 }
 
-/// What becomes of another object's failure.
+/// Converts a called object's failure into the refusal that its caller sees. Running out of fuel or
+/// exceeding the call depth aborts the caller too.
 fn seen_by_caller(failure: Failure) -> Refusal {
     let refusal = Refusal::from(failure);
     match refusal.kind.as_str() {
@@ -360,7 +368,8 @@ fn seen_by_caller(failure: Failure) -> Refusal {
     }
 }
 
-/// Schedules a call, and returns its number. `every`: 0 for once.
+/// Schedules a call, and returns its number. `every` is the period in milliseconds, or 0 to run the
+/// call once.
 pub fn schedule(time: u64, every: u64, method: u32, bytes: &[u8]) -> u64 {
     bound("the arguments", bytes.len(), ARGUMENT_BYTES_MAX);
     storing(SEND_FUEL + encoding(bytes), bytes.len(), |machine| {
@@ -400,7 +409,7 @@ pub(crate) fn scratch<T>(act: impl FnOnce(&mut Scratch) -> T) -> T {
     with(|machine| act(&mut machine.frame().scratch))
 }
 
-/// Takes fuel, if a call is running.
+/// Charges `fuel`, if a call is running.
 pub(crate) fn charge(fuel: u64) {
     if machine::nest(0).is_some() {
         paying(fuel, 0, |_| ());

@@ -1,4 +1,9 @@
-//! The mutators that a presence field adds to its object. They load the object only to run a hook.
+//! The mutators that a presence field adds to its object. They load the object's state only to run
+//! a *hook*, which is the program's `#[joined]` or `#[left]` method.
+//!
+//! Clients call `join` and `leave` for their sessions, and renew a session's lease by joining
+//! again. The object schedules the other two itself: the *sweep* expires leases, and a *farewell*
+//! runs the `#[left]` hook for one user.
 
 use super::sessions::{LEASE_MS, Roster, Sessions};
 use crate::call::{Answer, Result};
@@ -18,15 +23,16 @@ const FAREWELL: u32 = INIT + 4;
 
 const VALUE_BYTES_MAX: usize = 1024;
 
-/// Most users that one sweep visits. Its fuel suffices even if each has all sessions with the
-/// longest values.
+/// The maximum number of users that one sweep visits. A call's fuel suffices for that many even if
+/// each has the maximum number of sessions, with values of the maximum size.
 const BATCH: usize = 32;
 
-/// The sweep is a repeated call with this period, so that it survives a failure.
+/// The period of the sweep, in milliseconds. The sweep is a repeated call, so that it runs again
+/// after a failure.
 const REPEAT_MS: u64 = 1_000;
 
-/// The key of the sweep's number. It lies outside the field, so that the sweep can still be
-/// cancelled after an upgrade has renamed that.
+/// The key that stores the number of the scheduled sweep. It does not contain the field's name, so
+/// that the sweep can still be cancelled after an upgrade has renamed the field.
 const TIMER: &[u8] = b"#presence\0";
 
 pub(super) const fn all<O: Object, T: Data>() -> [Entry; 4] {
@@ -111,7 +117,8 @@ fn join<O: Object>(session: u64, value: Vec<u8>) -> Result<()> {
     sessions.renew(session, value, now);
     roster::<O>().store(&user, sessions, was_present, now);
     match (farewell, O::JOINED) {
-        // The program has not heard that the user was away. So the hooks still alternate.
+        // The user is back before `#[left]` has run. Cancel that call and skip `#[joined]`, so that
+        // the two hooks still alternate.
         (Some(call), _) => cancel(call),
         (None, Some(joined)) if !was_present => drop(joined(user)?),
         _ => (),
@@ -122,14 +129,16 @@ fn join<O: Object>(session: u64, value: Vec<u8>) -> Result<()> {
 fn leave<O: Object>(session: u64) {
     let user = caller();
     let sessions = roster::<O>().sessions(&user);
-    // Somebody whom `#[joined]` has never admitted must not take storage.
+    // Ignore unknown users, because somebody whom `#[joined]` has never admitted must not take up
+    // storage.
     if sessions.due.is_some() && !sessions.has_ended(session) {
         close::<O>(user, sessions, |sessions| sessions.end(session));
     }
 }
 
-/// Closes some of a user's sessions. `#[left]` gets a call of its own, so that it can neither keep
-/// this user nor hold up others.
+/// Applies `close` to a user's sessions, and schedules `#[left]` if the last one has ended. The
+/// hook runs in a call of its own, so that its failure can neither keep this user present nor hold
+/// up other users.
 fn close<O: Object>(user: Address, mut sessions: Sessions, close: impl FnOnce(&mut Sessions)) {
     let (was_present, now) = (sessions.is_present(), now());
     close(&mut sessions);
@@ -156,10 +165,13 @@ fn sweep<O: Object>() {
         let (due, user) = match roster.first_due() {
             None => return set_timer(None),
             Some((due, user)) if due <= now => (due, user),
-            // No lease that begins later ends sooner than this.
+            // No lease has ended yet, so schedule the sweep for when the first user is due. But
+            // wait no longer than one lease period: a user may join in the meantime, and that
+            // user's lease can end after one period.
             Some((due, _)) if visited == 0 => return set_timer(Some(due.min(now + LEASE_MS))),
-            // Scheduling needs storage, and its failure would undo this work. The next repetition
-            // does it.
+            // No more users are due. Do not reschedule the sweep now, but leave that to its next
+            // repetition. Rescheduling needs storage and can fail, which would undo the work that
+            // this sweep has done.
             Some(_) => return,
         };
         match roster.sessions(&user) {
@@ -169,7 +181,8 @@ fn sweep<O: Object>() {
             _ => roster.forget(&user, due),
         }
     }
-    // This call comes after the farewells, so they do not pile up.
+    // This sweep has visited its maximum number of users, so sweep again at once. The new sweep
+    // runs after the `#[left]` calls that were just scheduled, so that those calls do not pile up.
     set_timer(Some(now));
 }
 

@@ -1,25 +1,30 @@
-//! A user's sessions, and the entries that follow from them.
+//! A user's presence sessions, and the state entries that are derived from them.
+//!
+//! A *session* is one connection of a user, with a lease that the client renews. The *sweep* is the
+//! scheduled call that expires leases and forgets absent users.
 
 use crate::data::Address;
 use crate::host;
 use crate::state::{key, read, write};
 
-/// How long a session lasts without a renewal.
+/// How long a session lasts without a renewal, in milliseconds.
 pub(super) const LEASE_MS: u64 = 60_000;
 
-/// How long a user is remembered after leaving. By then, the renewals that a client has signed have
-/// expired.
+/// How long a user is remembered after leaving, in milliseconds. By then, any renewals that a
+/// client has signed have expired.
 const MEMORY_MS: u64 = 120_000;
 
-/// Most open sessions of a user, and most ended ones that are remembered.
+/// The maximum number of open sessions of a user. `ENDED_MAX` limits the ended ones that are
+/// remembered.
 const OPEN_MAX: usize = 8;
 const ENDED_MAX: usize = 16;
 
-/// Storage that a present user holds for the scheduled call of `#[left]`. Otherwise nobody could
-/// leave an object whose quota is used up.
+/// The storage that is reserved for each present user, in bytes. When the user leaves, the object
+/// has to store a scheduled call of `#[left]`, and the reserve is released to make room for it.
+/// Without the reserve, nobody could leave an object whose quota is used up.
 const RESERVE_BYTES: usize = 200;
 
-/// The first bytes of keys.
+/// The tag bytes that distinguish the kinds of entries in their keys.
 pub(super) const VALUES: u8 = b'v';
 const SESSIONS: u8 = b's';
 const RESERVE: u8 = b'r';
@@ -34,14 +39,14 @@ struct Session {
 
 #[derive(crate::Data, Default)]
 pub(super) struct Sessions {
-    /// The one that has changed its value last comes last.
+    /// The open sessions, in the order in which they last changed their values.
     open: Vec<Session>,
-    /// Those that have left, so that a late renewal does not bring them back.
+    /// The ids of sessions that have left, so that a late renewal cannot revive them.
     ended: Vec<u64>,
-    /// When the first lease ends, or else when the user is forgotten. `None` if the user is
-    /// unknown.
+    /// The time at which the sweep has to visit the user: when the first lease ends, or, for an
+    /// absent user, when the user is forgotten. It is `None` if the user is unknown.
     pub(super) due: Option<u64>,
-    /// The scheduled call of `#[left]`, until it has succeeded.
+    /// The number of the scheduled call of `#[left]`, until that call has succeeded.
     pub(super) farewell: Option<u64>,
 }
 
@@ -54,8 +59,9 @@ impl Sessions {
         self.ended.contains(&id)
     }
 
-    /// Opens or renews a session. One too many replaces the stalest, so that dead sessions cannot
-    /// lock their user out.
+    /// Opens or renews a session. If the user already has the maximum number of sessions, a new
+    /// session replaces the one whose lease ends first. Otherwise the sessions of lost connections
+    /// could lock their user out.
     pub(super) fn renew(&mut self, id: u64, value: Vec<u8>, now: u64) {
         let until = now + LEASE_MS;
         if let Some(same) = self.open.iter_mut().find(|open| open.id == id && open.value == value) {
@@ -78,8 +84,8 @@ impl Sessions {
         self.ended.push(id);
     }
 
-    /// Closes the sessions whose leases have run out. They may join again, as after a computer's
-    /// sleep.
+    /// Closes the sessions whose leases have run out. Unlike a session that has left, an expired
+    /// one may join again, for example after its computer has slept.
     pub(super) fn expire(&mut self, now: u64) {
         self.open.retain(|open| open.until > now);
     }
@@ -126,7 +132,7 @@ impl Roster {
         host::remove(&self.key(SESSIONS, user));
     }
 
-    /// When the sweep has work next, and for whom.
+    /// Returns the earliest time at which the sweep is due, and the user that it is due for.
     pub(super) fn first_due(self) -> Option<(u64, Address)> {
         let prefix = key(self.0, &[DUE]);
         let (found, _) = host::next(&prefix, &prefix)?;

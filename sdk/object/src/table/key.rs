@@ -1,7 +1,8 @@
-//! What methods accept in place of a key: references, `&str`, the leading parts of a tuple, and
-//! ranges of these.
+//! The types that table methods accept in place of a key: references, `&str`, the leading parts of
+//! a tuple, and ranges of these.
 //!
-//! The parameter `How` only keeps the implementations apart. The compiler infers it.
+//! The type parameter `How` exists only to keep the trait implementations from overlapping. The
+//! compiler infers it.
 
 use core::ops::{
     Bound, Range, RangeBounds, RangeFrom, RangeFull, RangeInclusive, RangeTo, RangeToInclusive,
@@ -27,9 +28,10 @@ pub trait AsKey<K, How> {
             `prefix(a).starts_with(text)`"
 )]
 pub trait KeyPrefix<K, How> {
-    /// The type of these parts.
+    /// The type of the parts that the prefix consists of.
     const PARTS: &'static Type;
-    /// Appends the bytes that exactly the keys with these parts begin with.
+    /// Appends the encoded prefix. A key begins with these bytes if and only if it has these
+    /// leading parts.
     fn write_prefix(&self, to: &mut Writer);
 }
 
@@ -40,18 +42,18 @@ pub trait KeyPrefix<K, How> {
             `prefix(a).range(1..5)`"
 )]
 pub trait KeyRange<K, How> {
-    /// The bytes of both ends.
+    /// Returns the lower and the upper bound as encoded prefixes.
     fn ends(&self) -> [Bound<Vec<u8>>; 2];
 }
 
-/// The way of a key that is given by value.
+/// The `How` marker for a key that is passed by value.
 pub struct Owned;
-/// The way of a key that is given by reference.
+/// The `How` marker for a key that is passed by reference.
 pub struct Borrowed;
-/// The way of a prefix with so many parts. 0 stands for all.
+/// The `How` marker for a prefix of `COUNT` parts. 0 means the whole key.
 pub struct Parts<const COUNT: usize>;
 
-/// Most keys fit, so that the buffer need not grow.
+/// Returns a buffer that is large enough for most keys, so that it rarely has to grow.
 pub(super) fn buffer() -> Writer {
     Writer(Vec::with_capacity(96))
 }
@@ -98,7 +100,8 @@ impl<T: Data, const LEN: usize> AsKey<Vec<T>, Borrowed> for &[T; LEN] {
     }
 }
 
-/// Tuples by the place of their first borrowed part, so that only one implementation fits each.
+/// Implements `AsKey` for tuples with borrowed parts. There is one implementation for each position
+/// of the first borrowed part, so that exactly one applies to any tuple.
 macro_rules! borrowing {
     ($($len:literal: $($part:ident $given:ident $place:tt $how:ident),+ [$($free:ident)*];)+) => { $(
         impl<$($part, $given: AsKey<$part, $how>,)+ $($free),*> AsKey<($($part,)+), ($($how,)+)> for ($($given,)+) {
@@ -149,7 +152,8 @@ leading! {
     (A B C D E F): 1 A, 2 (A, B), 3 (A, B, C), 4 (A, B, C, D), 5 (A, B, C, D, E);
 }
 
-/// Appends a tuple of these parts, without its end.
+/// Appends the encoding of a tuple that starts with these `count` parts, but omits the tuple's end
+/// marker.
 fn write_parts(count: usize, of: &Type, cbor: &[u8], to: &mut Writer) {
     if count == 1 {
         to.put(&[SEQUENCE]);

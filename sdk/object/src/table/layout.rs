@@ -1,15 +1,23 @@
-//! The entries of a table. Keys have the form of [`order`].
+//! How a table is laid out as key-value entries in the object's state. Keys use the
+//! order-preserving encoding of [`order`].
 //!
-//! | key, after the field's name and `00` | value |
+//! Each entry's key begins with the name of the table's field and the byte `00`. The parts in the
+//! left column follow, concatenated:
+//!
+//! | rest of the key | value |
 //! | --- | --- |
 //! | nothing | the number of rows and the highest automatic key, in CBOR |
 //! | the row's key, `00` | the row, in CBOR |
-//! | `ff`, the index's name, `00`, the indexed fields, the row's key unless these identify the row, `00` | the row's key |
+//! | `ff`, the index's name, `00`, the indexed fields, the row's key, `00` | the row's key |
 //!
-//! Because of the last `00`, there is a place just before each entry (without that byte) and one
-//! just behind it (with `ff` instead). So the ends of ranges never hit an entry.
+//! The last line describes an index entry. Its key omits the row's key if the indexed fields alone
+//! identify the row.
 //!
-//! Nothing here is generic over rows, so a module has this code once.
+//! The trailing `00` makes it possible to name a position between entries. An entry's key without
+//! that byte sorts just before the entry, and with `ff` in its place just after it. Ranges use
+//! these positions as their bounds, so a bound never equals an entry's key.
+//!
+//! Nothing here is generic over the row type, so a module contains this code only once.
 
 use super::key::buffer;
 use super::order::{self, BEYOND, END};
@@ -20,18 +28,18 @@ use crate::description::{Index, Type};
 use crate::host;
 use crate::state::{self, KEY_BYTES_MAX, VALUE_BYTES_MAX, known};
 
-/// The entries of the field with this name.
+/// The layout of one table, which is identified by the name of its field.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Layout(pub(super) &'static str);
 
-/// The entry of one row, which need not exist.
+/// The location of one row: its table and the key of its entry. The row need not exist.
 pub(super) struct Slot {
     pub(super) table: Layout,
     pub(super) entry: Vec<u8>,
 }
 
 impl Layout {
-    /// What the entries of the rows, or those of an index, begin with.
+    /// Returns the common key prefix of the entries of `index`, or of the rows if that is `None`.
     pub(super) fn prefix(self, index: Option<&Index>) -> Writer {
         let mut prefix = buffer();
         prefix.put(self.0.as_bytes());
@@ -44,7 +52,7 @@ impl Layout {
         prefix
     }
 
-    /// The slot for the key with this CBOR.
+    /// Returns the slot of the row whose key has the type `of` and the encoding `cbor`.
     pub(super) fn slot(self, of: &Type, cbor: &[u8]) -> Slot {
         self.slot_with(|entry| order::encode(of, cbor, entry))
     }
@@ -66,7 +74,7 @@ impl Layout {
         if counters == (0, 0) { host::remove(&key) } else { state::write(&key, &counters) }
     }
 
-    /// Counts a row that has come or gone.
+    /// Adjusts the number of rows by `change`.
     pub(super) fn count(self, change: i32) {
         let (len, highest) = self.counters();
         self.set_counters((len.saturating_add_signed(change), highest));
@@ -107,12 +115,13 @@ impl Layout {
 }
 
 impl Slot {
-    /// The row's key, in the form of [`order`].
+    /// The row's key, in the encoding of [`order`].
     pub(super) fn key(&self) -> &[u8] {
         &self.entry[self.table.0.len() + 1..self.entry.len() - 1]
     }
 
-    /// The row's bytes. No row has a key that is too long.
+    /// Reads the row's bytes. If the key is too long, no such row can exist, so this returns
+    /// `None`.
     pub(super) fn read(&self) -> Option<Vec<u8>> {
         if self.entry.len() <= KEY_BYTES_MAX { host::read(&self.entry) } else { None }
     }
@@ -127,9 +136,11 @@ impl Slot {
         self.table.count(-1);
     }
 
-    /// Moves the row in the indexes whose fields have changed, or changes nothing and fails. `old`
-    /// and `new` have the CBOR of these fields for each index. Where that is empty or missing, the
-    /// row is not in the index.
+    /// Updates the row's entries in the indexes whose fields have changed. On failure, nothing is
+    /// changed.
+    ///
+    /// `old` and `new` hold the CBOR of the indexed fields, with one item for each index. An empty
+    /// or missing item means that the row is not in that index.
     pub(super) fn reindex(
         &self,
         indexes: &[Index],
@@ -181,11 +192,13 @@ impl Slot {
 }
 
 thread_local! {
-    /// Counts new entries of indexes. While it stays the same, no query can meet a row twice.
+    /// The number of index entries that this call has written. A running query can meet a row a
+    /// second time only if the row has moved within the index. So as long as this number is
+    /// unchanged, a query need not check for repeated rows.
     pub(super) static INDEX_WRITES: core::cell::Cell<u32> = const { core::cell::Cell::new(0) };
 }
 
-/// The key that has these bytes in the form of [`order`].
+/// Decodes a key from the encoding of [`order`].
 pub(super) fn decode<K: Data>(key: &[u8]) -> K {
     let mut cbor = buffer();
     #[cfg(not(target_arch = "wasm32"))]
@@ -193,7 +206,8 @@ pub(super) fn decode<K: Data>(key: &[u8]) -> K {
     known(order::decode(&mut Reader(key), &mut cbor).and_then(|()| K::from_bytes(&cbor.0)))
 }
 
-/// Ends the call on a refusal, for the methods that return none.
+/// Unwraps `result`, and panics with the text of a refusal. It serves the table methods that do not
+/// return a `Result`.
 #[track_caller]
 pub(super) fn insist<T>(result: Result<T>) -> T {
     match result {

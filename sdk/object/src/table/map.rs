@@ -1,4 +1,4 @@
-//! [`Map`]: a table whose keys are apart from its values.
+//! [`Map`]: a table whose keys are separate from its values.
 
 use core::marker::PhantomData;
 use core::ops::Bound;
@@ -65,7 +65,7 @@ impl<K: Data, V: Data> Map<K, V> {
         Query::new(Scan::new(self.layout, None), |found| Some((found.key(), found.row())))
     }
 
-    /// Those after this key, which need not be in the map.
+    /// The entries after `key`, which need not be in the map.
     pub fn iter_after(&self, key: &K) -> Query<K, (K, V)> {
         self.range::<(Parts<0>, Borrowed)>((Bound::Excluded(key), Bound::Unbounded))
     }

@@ -1,4 +1,5 @@
-//! The byte form of keys. Compared as bytes, keys of one type have the order of a derived `Ord`.
+//! The order-preserving encoding of keys. Compared as bytes, the keys of one type have the order of
+//! a derived `Ord`.
 //!
 //! | first byte | value | what follows |
 //! | --- | --- | --- |
@@ -7,24 +8,25 @@
 //! | `06` | an address or `[u8; N]` | the length in one byte, and the bytes |
 //! | `07` | a tuple, struct or collection | its parts; then `00` |
 //! | `08` | a variant | its number and its fields; then `00` |
-//! | `80` to `9b` | an integer from 0 | it is its CBOR with the first bit set |
-//! | `64` to `7f` | a negative integer n | it is the form of −1 − n with all bits inverted |
-//! | `63`, `9c` | an integer below or above those of CBOR | 16 bytes, big-endian |
+//! | `80` to `9b` | an integer from 0 | the encoding is the integer's CBOR with the first bit set |
+//! | `64` to `7f` | a negative integer n | the encoding is that of −1 − n with all bits inverted |
+//! | `63`, `9c` | an integer below or above CBOR's range | 16 bytes, big-endian |
 //!
 //! No key is a prefix of another, a wider integer type has the same bytes, and tools can decode a
-//! key without its type. The idea is that of FoundationDB's tuple layer. Keys are converted from
+//! key without its type. The idea comes from FoundationDB's tuple layer. Keys are converted from
 //! and to CBOR, so every [`Data`](crate::Data) works without code of its own.
 //!
-//! The engine charges for the whole body of a function, so each case has its own.
+//! The engine charges fuel for the whole body of a function, so each case has a function of its
+//! own.
 
 use crate::cbor::{self, Malformed, Reader, Writer};
 use crate::description::{Case, Named, Type};
 
 /// Ends a string or a sequence. It is less than the first byte of any value.
 pub(super) const END: u8 = 0;
-/// Greater than the first byte of any value.
+/// A byte that is greater than the first byte of any value.
 pub(super) const BEYOND: u8 = 0xff;
-/// The CBOR of the values that begin with 1, 2 and 3.
+/// The CBOR bytes of the values that are encoded as `01`, `02` and `03`.
 const SIMPLE: [u8; 3] = [cbor::NULL, cbor::FALSE, cbor::TRUE];
 const ESCAPE: u8 = 1;
 const BYTES: u8 = 4;
@@ -38,8 +40,9 @@ const WIDE_NEGATIVE: u8 = !WIDE;
 
 type Done = Result<(), Malformed>;
 
-/// Whether a type can be a key: it contains no float, and no enum whose discriminants do not
-/// ascend. A derived `Ord` compares discriminants, but a key has only the variant's place.
+/// Whether a type can be a key. It must contain no float, and the discriminants of each enum must
+/// ascend. The reason is that a derived `Ord` compares discriminants, whereas a key stores the
+/// variant's position.
 pub const fn is_ordered(of: &Type) -> bool {
     macro_rules! all {
         ($items:expr, $item:ident => $holds:expr) => {{
@@ -67,7 +70,7 @@ pub const fn is_ordered(of: &Type) -> bool {
     }
 }
 
-/// Appends the key with this CBOR.
+/// Converts a key of the type `of` from CBOR to the ordered encoding, and appends it to `to`.
 pub(super) fn encode(of: &Type, cbor: &[u8], to: &mut Writer) {
     #[cfg(not(target_arch = "wasm32"))]
     crate::host::charge(crate::host::limits::CONVERSION_FUEL);
@@ -145,7 +148,8 @@ fn integer(from: &mut Reader, to: &mut Writer) -> Done {
     digits(short, mask, from, to)
 }
 
-/// Copies the bytes that follow the first byte of an integer.
+/// Copies the bytes that follow the first byte of an integer, XORed with `mask`. `short` is the low
+/// five bits of the CBOR head, which determine how many bytes there are.
 #[inline(always)]
 fn digits(short: u8, mask: u8, from: &mut Reader, to: &mut Writer) -> Done {
     if short >= 24 {
@@ -154,8 +158,9 @@ fn digits(short: u8, mask: u8, from: &mut Reader, to: &mut Writer) -> Done {
     Ok(())
 }
 
-/// What CBOR writes as a string of bytes: `address`, `bytes`, or a wide integer. Comparing whole
-/// names would cost more than the rest.
+/// Encodes a value that CBOR writes as a byte string: an `address`, `bytes`, or a 128-bit integer.
+/// Only the first letter of the type's name is matched, because comparing whole names would cost
+/// more fuel than the encoding itself.
 #[inline(never)]
 fn bytes(name: &str, from: &mut Reader, to: &mut Writer) -> Done {
     match name.as_bytes() {
@@ -176,7 +181,7 @@ fn wide(name: &str, from: &mut Reader, to: &mut Writer) -> Done {
 #[inline(never)]
 fn fixed(from: &mut Reader, to: &mut Writer) -> Done {
     let bytes = from.string(cbor::BYTES)?;
-    // A longer array is too long for a key anyway.
+    // One byte suffices for the length, because a longer array is too long for a key anyway.
     to.put(&[FIXED, bytes.len() as u8]);
     to.put(bytes);
     Ok(())
@@ -196,7 +201,7 @@ fn escaped(first: u8, major: u8, from: &mut Reader, to: &mut Writer) -> Done {
     Ok(())
 }
 
-/// Reads a key, and appends its CBOR.
+/// Reads a key in the ordered encoding, and appends its CBOR to `to`.
 pub(super) fn decode(from: &mut Reader, to: &mut Writer) -> Done {
     match from.chunk::<1>()?[0] {
         first @ (SEQUENCE | VARIANT) => decode_parts(first, from, to),

@@ -1,13 +1,14 @@
-//! Long results in pages.
+//! Splits long query results into pages.
 
 use super::scan::{Found, Scan};
 use crate::cbor::Writer;
 use crate::data::Data;
 use crate::host;
 
-/// Most items of a page.
+/// The maximum number of items in a page.
 pub const PAGE_ITEMS_MAX: u32 = 1_000;
-/// Most bytes of a page's items, unless it has only one. Two pages fit into an answer.
+/// The maximum total size of a page's items, in bytes, unless the page has only one item. Two pages
+/// fit into an answer.
 pub const PAGE_BYTES_MAX: usize = 120 * 1024;
 
 /// Which page a client wants. Cursors come from [`Page::next`]. No cursor, even a forged one, leads
@@ -16,10 +17,10 @@ pub const PAGE_BYTES_MAX: usize = 120 * 1024;
 pub struct PageRange {
     /// The page begins after this cursor, or at the start of the query.
     pub after: Option<Vec<u8>>,
-    /// It ends with this cursor at the latest. A watched page sets it, so that new rows do not move
-    /// its end.
+    /// The page ends at this cursor at the latest. A client sets it when it watches a page, so that
+    /// new rows do not move the page's end.
     pub until: Option<Vec<u8>>,
-    /// Most items.
+    /// The maximum number of items.
     pub limit: u32,
 }
 
@@ -33,7 +34,7 @@ impl PageRange {
 /// A part of a query's result.
 #[derive(smt_object_macros::Data, Clone, Debug, PartialEq, Eq)]
 pub struct Page<T> {
-    /// In the order of the query. There may be fewer than requested although more follow.
+    /// The items, in the order of the query. There may be fewer than requested even if more follow.
     pub items: Vec<T>,
     /// The cursor after which the next page begins. `None` at the end of the requested range.
     pub next: Option<Vec<u8>>,
@@ -46,8 +47,9 @@ impl<T> Default for Page<T> {
 }
 
 impl<T> Page<T> {
-    /// Converts the items. If that takes much fuel or makes them larger, map the query instead, so
-    /// that the page can end in time.
+    /// Converts the items. If the conversion takes much fuel or makes the items larger, use `map`
+    /// on the query instead. The page's limits on fuel and size then take the conversion into
+    /// account.
     pub fn map<U>(self, convert: impl FnMut(T) -> U) -> Page<U> {
         Page { items: self.items.into_iter().map(convert).collect(), next: self.next }
     }
@@ -60,7 +62,9 @@ pub(super) fn collect<T: Data>(
 ) -> Page<T> {
     let mut cursor = Writer(range.after.unwrap_or_default());
     scan.resume(&cursor.0, range.until.as_deref());
-    // The other half is enough to write the answer, because the items are written here too.
+    // Stop once half of the remaining fuel is used, so that the caller can still encode the answer.
+    // The other half suffices for that, because this loop has already encoded the same items once,
+    // to measure their size.
     let (limit, reserve) = (range.limit.min(PAGE_ITEMS_MAX) as usize, host::fuel() / 2);
     let (mut items, mut written, mut is_full) = (Vec::new(), Writer::default(), limit == 0);
     while let Some(found) = scan.next() {

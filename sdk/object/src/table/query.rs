@@ -30,8 +30,8 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
         Query { scan, select, of: PhantomData }
     }
 
-    /// Keeps a range of keys. Its ends may be leading parts: with the key `(due, id)`, `..=now`
-    /// includes all that is due at `now`.
+    /// Restricts the query to a range of keys. The bounds may be leading parts of a key: with the
+    /// key `(due, id)`, `..=now` includes all that is due at `now`.
     pub fn range<How>(mut self, range: impl KeyRange<K, How>) -> Self {
         let [low, high] = range.ends();
         self.scan.narrow(as_slice(&low), as_slice(&high));
@@ -85,8 +85,8 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
             )
         };
         let mut low = bytes_of(&start);
-        // Strings have no zero inside, so this removes only their end and those of the tuples
-        // around them.
+        // Strip the end markers of the string and of the tuples around it. This removes nothing
+        // else, because an encoded string contains no zero.
         while low.pop_if(|last| *last == END).is_some() {}
         let high = [&low[..], &[BEYOND; KEY_BYTES_MAX]].concat();
         self.scan.narrow(Included(&low), Included(&high));
@@ -99,8 +99,8 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
         self
     }
 
-    /// Like [`Iterator::filter`], but the result still has pages. The rows that it drops cost fuel
-    /// too.
+    /// Like [`Iterator::filter`], but the result can still be paged. The rows that it drops cost
+    /// fuel too.
     pub fn filter(
         self,
         mut keep: impl FnMut(&T) -> bool,
@@ -108,7 +108,7 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
         self.filter_map(move |item| keep(&item).then_some(item))
     }
 
-    /// Like [`Iterator::map`], but the result still has pages.
+    /// Like [`Iterator::map`], but the result can still be paged.
     pub fn map<U>(
         self,
         mut convert: impl FnMut(T) -> U,
@@ -116,7 +116,7 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
         self.filter_map(move |item| Some(convert(item)))
     }
 
-    /// Like [`Iterator::filter_map`], but the result still has pages.
+    /// Like [`Iterator::filter_map`], but the result can still be paged.
     pub fn filter_map<U>(
         self,
         mut convert: impl FnMut(T) -> Option<U>,
@@ -149,8 +149,8 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
 }
 
 impl<K, R: Row> Query<K, R> {
-    /// The keys of the rows in their table. In an index this reads no row, which saves much fuel if
-    /// rows are large.
+    /// Yields the rows' primary keys instead of the rows. In an index this reads no row, which
+    /// saves much fuel if rows are large.
     pub fn keys(self) -> Query<K, R::Key> {
         Query::new(self.scan, |found| Some(found.key()))
     }

@@ -28,11 +28,10 @@ pub trait Row: Data {
     /// Appends the CBOR of the key.
     fn write_primary(&self, to: &mut Writer);
 
-    /// Appends the CBOR of the fields of the index at this place, or nothing if one of them is
-    /// `None`.
+    /// Appends the CBOR of the fields of index number `place`, or nothing if one of them is `None`.
     fn write_indexed(&self, place: usize, to: &mut Writer);
 
-    /// Sets an automatic key. `None` if its type is too small for the number.
+    /// Sets the automatic key to `number`. Returns `None` if the key's type is too small for it.
     fn set_number(&mut self, _number: u64) -> Option<()> {
         None
     }

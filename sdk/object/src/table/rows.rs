@@ -106,8 +106,9 @@ impl<R: Row> Table<R> {
         insist(self.change(&cbor_of(&key), |row| Ok(change(row))))
     }
 
-    /// Changes a row unless the closure refuses. Also refuses with `not_found`, and like
-    /// [`Table::try_insert`]. The table is then unchanged.
+    /// Changes a row, unless the closure returns a refusal. Refuses with `not_found` if there is no
+    /// such row, and in the same cases as [`Table::try_insert`]. After any refusal the table is
+    /// unchanged.
     pub fn try_update<How, T>(
         &mut self,
         key: impl AsKey<R::Key, How>,
@@ -162,7 +163,8 @@ impl<R: Row> Table<R> {
     }
 
     fn append(&mut self, mut row: R) -> Result<R::Key> {
-        // Whoever reads a row, changes it and inserts it again does not want a copy.
+        // Refuse a row whose automatic key is already set. The caller has probably read the row,
+        // changed it and inserted it again, and would not want a second copy under a new key.
         if !matches!(primary(&row)[..], [0]) {
             let text = "numbers its rows itself: give a new row the key 0, or use `update` or \
                         `insert_with_key`";
@@ -212,7 +214,8 @@ impl<R: Row> Table<R> {
     }
 }
 
-/// Writes a row whose indexed fields were `old`.
+/// Writes a row and updates its indexes. `old` has the encoded fields of each index before the
+/// change, and is empty for a new row.
 fn store<R: Row>(slot: &Slot, old: &[Vec<u8>], row: &R) -> Result<()> {
     slot.table.check_length(&slot.entry)?;
     let bytes = row.to_bytes();
@@ -245,8 +248,11 @@ impl<R: Row> Stored for Table<R> {
     }
 }
 
-/// Adds the rows after the cursor to an index. It uses only a quarter of its fuel, because large
-/// rows would otherwise fill the memory.
+/// Adds the rows after `cursor` to index number `place`. Returns the cursor to continue from, or
+/// `None` at the end of the table.
+///
+/// It stops after using a quarter of the call's fuel. A module never frees memory, so with large
+/// rows a longer run would exhaust the memory.
 fn fill<R: Row>(table: Layout, place: usize, cursor: &[u8]) -> Filled {
     let (mut scan, reserve) = (Scan::new(table, None), host::fuel() / 4 * 3);
     scan.resume(cursor, None);

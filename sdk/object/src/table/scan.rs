@@ -9,20 +9,22 @@ use crate::description::Index;
 use crate::host;
 use crate::state::{KEY_BYTES_MAX, known};
 
-/// The entries strictly between two places. Each step asks the host anew, so the table may change
-/// meanwhile.
+/// A scan of the entries whose keys lie strictly between `low` and `high`. Each step queries the
+/// host afresh, so the table may change between steps.
 #[derive(Clone)]
 pub(super) struct Scan {
     table: Layout,
     low: Vec<u8>,
     high: Vec<u8>,
-    /// The length of the names that all entries begin with.
+    /// The length of the prefix that all entries share, which holds the names of the table and the
+    /// index.
     base: usize,
-    /// How many bytes both ends have in common. The host looks no further, so live queries do not
-    /// wake for other keys.
+    /// The length of the common prefix of `low` and `high`. The host searches only among keys with
+    /// this prefix. So if a client watches this query, changes to other keys do not cause it to run
+    /// again.
     shared: usize,
     pub(super) is_reversed: bool,
-    /// `None` unless it walks through an index.
+    /// The rows that were already returned. It is `None` unless the scan is over an index.
     visited: Option<Visited>,
 }
 
@@ -65,8 +67,8 @@ impl Scan {
         }
     }
 
-    /// Keeps the entries between two prefixes. The range can only shrink, so the bytes may come
-    /// from anybody.
+    /// Narrows the scan to the entries between two key prefixes. The range can only shrink, so the
+    /// bounds may be untrusted.
     pub(super) fn narrow(&mut self, low: Bound<&[u8]>, high: Bound<&[u8]>) {
         if let Bound::Included(prefix) | Bound::Excluded(prefix) = low {
             self.low = self
@@ -82,7 +84,8 @@ impl Scan {
         self.shared = self.base + rest.take_while(|(low, high)| low == high).count();
     }
 
-    /// The place before or behind all entries with a prefix that ends between two values.
+    /// Returns the position just before all entries that start with `prefix`, or just after them if
+    /// `is_behind`. The prefix must end on the boundary between two encoded values.
     fn place(&self, prefix: &[u8], is_behind: bool) -> Vec<u8> {
         let mut place = super::key::buffer();
         place.put(&self.low[..self.base]);
@@ -90,13 +93,13 @@ impl Scan {
         if is_behind {
             place.put(&[BEYOND]);
         }
-        // No entry is longer, so the rest decides nothing.
+        // No key is longer than this, so further bytes cannot affect a comparison.
         place.0.truncate(KEY_BYTES_MAX);
         place.0
     }
 
-    /// Keeps the entries after one cursor and up to another, in its direction. The empty cursor is
-    /// the start.
+    /// Narrows the scan to the entries after the cursor `after`, up to and including the cursor
+    /// `until`, in the scan's direction. An empty cursor stands for the start.
     pub(super) fn resume(&mut self, after: &[u8], until: Option<&[u8]>) {
         let after = if after.is_empty() { Bound::Unbounded } else { Bound::Excluded(after) };
         let until = until.map_or(Bound::Unbounded, |until| {
@@ -129,7 +132,8 @@ impl Scan {
         }
     }
 
-    /// Moves one end to the nearest entry, and returns its value.
+    /// Moves `low` up, or `high` down if `is_down`, to the nearest entry in the range, and returns
+    /// that entry's value.
     fn advance(&mut self, is_down: bool) -> Option<Vec<u8>> {
         let (prefix, low) = self.low.split_at(self.shared);
         if is_down {
@@ -146,19 +150,21 @@ impl Scan {
     }
 }
 
-/// The rows that a walk through an index has found. An update can move a row ahead of the walk,
-/// which would then update it again and again: the Halloween problem.
+/// The rows that a scan of an index has already returned. An update can move a row ahead of the
+/// scan, which would then find and update it again and again (the Halloween problem).
 #[derive(Clone)]
 struct Visited {
-    /// Sorted.
+    /// The keys of visited rows, sorted.
     keys: Vec<Vec<u8>>,
-    /// Found before any index was written. A walk that only reads never compares them.
+    /// The keys of the rows that were visited before any index entry was written. No row can repeat
+    /// until such a write, so these keys are sorted into `keys` only then. A scan that only reads
+    /// thus never pays for comparing keys.
     unsorted: Vec<Vec<u8>>,
     writes: u32,
 }
 
 impl Visited {
-    /// Returns whether the key is new.
+    /// Records `key` as visited, and returns whether it is new.
     fn insert(&mut self, key: Vec<u8>) -> bool {
         if self.writes != INDEX_WRITES.get() {
             return self.insert_sorted(key);

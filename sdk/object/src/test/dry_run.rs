@@ -1,5 +1,5 @@
-//! One call of the real module, on the state of a unit test. `objects/dry_run.rs` of the ledger
-//! documents the bytes.
+//! Runs one call of the real module on the state of a unit test. The ledger's `objects/dry_run.rs`
+//! documents the format of the request.
 
 use std::io::Write as _;
 use std::process::{Command, Stdio};
@@ -12,8 +12,8 @@ use crate::reach::Arguments;
 
 impl<T: Object> Local<T> {
     /// Compiles the package that is being tested, and calls a method of its module in the node's
-    /// engine, on a copy of this object. Returns the answer and the exact fuel, with all
-    /// instructions. The copy has no other objects beside it, and draws other random numbers.
+    /// engine, on a copy of this object. Returns the answer and the exact fuel, including all
+    /// instructions. The copy has no other objects beside it, and draws different random numbers.
     ///
     /// # Panics
     /// If `smt-node` is not in the `PATH`, the module does not compile, or the answer is not an
@@ -25,7 +25,7 @@ impl<T: Object> Local<T> {
         method: u32,
         arguments: impl Arguments,
     ) -> (Result<A>, u64) {
-        // Cargo runs a test in the folder of its package.
+        // `smt-node` finds the package in the working directory, which is where cargo runs a test.
         let node = Command::new("smt-node")
             .args(["object", "dry-run"])
             .stdin(Stdio::piped())

@@ -1,4 +1,5 @@
-//! An object in a unit test.
+//! An object in a unit test. Each `Local` owns a shard in memory, which also holds any other
+//! objects that the test or the object adds.
 
 use core::cell::Cell;
 use core::marker::PhantomData;
@@ -23,13 +24,13 @@ pub struct Local<T> {
 }
 
 impl<T: Object> Local<T> {
-    /// An object that `owner` has just created, without arguments. Panics if its `init` fails.
+    /// Creates an object owned by `owner`, without arguments for `init`. Panics if `init` fails.
     #[track_caller]
     pub fn new(owner: Address) -> Self {
         Self::create(owner, ()).expect("`init` has failed; `Local::create` passes arguments to it")
     }
 
-    /// An object that `owner` has just created with these arguments for `init`.
+    /// Creates an object owned by `owner`, and passes `arguments` to its `init`.
     pub fn create(owner: Address, arguments: impl Arguments) -> Result<Self> {
         let (address, program, arguments) =
             (Address::of_object([0xff; 32]), program::<T>(), arguments.array());
@@ -43,15 +44,15 @@ impl<T: Object> Local<T> {
         Ok(local)
     }
 
-    /// The same object in a network where each payment costs this fee. Otherwise payments are free.
+    /// Sets the fee of each payment. By default, payments are free.
     #[must_use]
     pub fn with_fee(mut self, fee: u64) -> Self {
         self.shard().fee = fee;
         self
     }
 
-    /// The same object with so much gas, which is what [`gas()`](crate::gas) returns from now on.
-    /// In a test, calls cost none.
+    /// Sets the object's gas, which [`gas()`](crate::gas) returns from now on. Calls in a test use
+    /// none of it.
     #[must_use]
     pub fn with_gas(mut self, gas: u64) -> Self {
         let address = self.address;
@@ -59,25 +60,25 @@ impl<T: Object> Local<T> {
         self
     }
 
-    /// The same object with other random numbers from now on. The same seed and calls always give
-    /// the same numbers.
+    /// Sets the seed for random numbers from now on. The same seed and calls always give the same
+    /// numbers.
     #[must_use]
     pub fn with_seed(mut self, seed: u64) -> Self {
         self.shard().seed = seed;
         self
     }
 
-    /// Runs a mutator. The whole closure is one call, with the fuel of one. Nothing that it changed
-    /// is kept if it returns an error or panics.
+    /// Runs a mutator as `caller`. The whole closure counts as one call, and has the fuel of one
+    /// call. If it returns an error or panics, nothing that it changed is kept.
     ///
     /// # Panics
-    /// If the mutator does, or if the network would end the call, as with `out_of_fuel`.
+    /// If the mutator panics, or if the network would end the call, as with `out_of_fuel`.
     #[track_caller]
     pub fn by<A: Outcome>(&mut self, caller: Address, mutator: impl FnOnce(&mut T) -> A) -> A {
         or_panic(self.try_by(caller, mutator))
     }
 
-    /// Like [`Local::by`], but returns an error where that panics.
+    /// Like [`Local::by`], but returns an error instead of panicking.
     pub fn try_by<A: Outcome>(
         &mut self,
         caller: Address,
@@ -86,8 +87,8 @@ impl<T: Object> Local<T> {
         self.change(caller, 0, mutator)
     }
 
-    /// Like [`Local::by`], for a payable mutator whose call carries money, and so has the fuel of a
-    /// payment. After an error the caller has the money back.
+    /// Like [`Local::by`], but the call carries `amount` to a payable mutator, and so has the fuel
+    /// of a payment. After an error the money is returned to the caller.
     #[track_caller]
     pub fn by_paying<A: Outcome>(
         &mut self,
@@ -130,13 +131,13 @@ impl<T: Object> Local<T> {
         or_panic(self.query(Some(caller), getter))
     }
 
-    /// Like [`Local::get`], but returns an error where that panics.
+    /// Like [`Local::get`], but returns an error instead of panicking.
     pub fn try_get<A>(&self, getter: impl FnOnce(&T) -> A) -> Result<A> {
         self.query(None, getter)
     }
 
-    /// Runs a method by its id, from bytes to bytes: an array of the arguments, and the answer.
-    /// Unlike a client, a test can call the upgrade.
+    /// Runs a method by its id. `arguments` is an encoded array, and the answer is returned
+    /// encoded. Unlike a client, a test can call the upgrade method.
     pub fn call(&mut self, caller: Address, method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
         crate::ensure!(
             method == 0 || program::<T>().offers(method),
@@ -146,23 +147,23 @@ impl<T: Object> Local<T> {
         Ok(self.handle(self.address, caller, method, arguments)?)
     }
 
-    /// A session of the user enters the object's `Presence`, or renews its lease. Nothing else
-    /// renews it, so it ends after 60 seconds.
+    /// Joins the object's `Presence` with a session of `user`, or renews that session's lease.
+    /// Nothing renews it automatically, so it ends after 60 seconds.
     pub fn join(&mut self, user: Address, session: u64, value: impl Data) -> Result<()> {
         self.call(user, JOIN, &(session, value).array()).map(drop)
     }
 
-    /// A session leaves, and the calls that are due run, `#[left]` among them. Returns what
-    /// [`Local::pass`] does.
+    /// Ends a session of `user`, and runs the scheduled calls that are due, including `#[left]`.
+    /// Returns their refusals, as [`Local::pass`] does.
     #[track_caller]
     pub fn leave(&mut self, user: Address, session: u64) -> Vec<Refusal> {
         or_panic(self.call(user, LEAVE, &(session,).array()));
         self.pass(0)
     }
 
-    /// Lets time pass, and runs the scheduled calls whose time comes, also those of the objects
-    /// beside this one. A repeated call that fails backs off. Returns the refusals of those that
-    /// fail, and panics as [`Local::by`] does.
+    /// Advances the clock, and runs the scheduled calls that become due, including those of the
+    /// other objects in the test's shard. A repeated call that fails backs off. Returns the
+    /// refusals of the calls that fail, and panics as [`Local::by`] does.
     #[track_caller]
     pub fn pass(&mut self, milliseconds: u64) -> Vec<Refusal> {
         let refusals = self.run_scheduled(milliseconds).into_iter().map(|failure| match failure {
@@ -172,12 +173,13 @@ impl<T: Object> Local<T> {
         or_panic(refusals.collect())
     }
 
-    /// Like [`Local::pass`], but also returns the failures at which that panics.
+    /// Like [`Local::pass`], but returns all failures instead of panicking.
     pub fn try_pass(&mut self, milliseconds: u64) -> Vec<Refusal> {
         self.run_scheduled(milliseconds).into_iter().map(Refusal::from).collect()
     }
 
-    /// Somebody pays the object. After an error the payer has the money back.
+    /// Makes a plain payment from `payer` to the object. After an error the money is returned to
+    /// the payer.
     pub fn pay(&mut self, payer: Address, amount: u64, memo: &str) -> Result<()> {
         self.receive(self.address, payer, amount, None, &Content::Memo(memo.to_owned())).map(drop)
     }
@@ -213,7 +215,7 @@ impl<T: Object> Local<T> {
         self.object().members.contains_key(&address)
     }
 
-    /// Payees and amounts of all that the program has paid, oldest first.
+    /// The payee and amount of each payment that the program has made, oldest first.
     pub fn paid(&self) -> &[(Address, u64)] {
         &self.object().paid
     }
@@ -231,8 +233,9 @@ impl<T: Object> Local<T> {
         program::<U>().hash
     }
 
-    /// Puts another object at an address, where this one can call it and send it messages. The
-    /// objects beside it come along, and the later clock counts.
+    /// Adds the object `other` to this object's shard at `address`, where this object can call it
+    /// and send it messages. If the shard of `other` contains further objects, they are added too.
+    /// The combined shard continues with the later of the two clocks.
     pub fn put<U: Object>(&mut self, address: Address, other: Local<U>) {
         assert!(address != self.address, "this object is at that address");
         let (mut brought, shard) = (Arc::unwrap_or_clone(other.shard), self.shard());
@@ -251,7 +254,8 @@ impl<T: Object> Local<T> {
             (shard.time.max(brought.time), shard.ordinal.max(brought.ordinal));
     }
 
-    /// Works with an object that was put or created at an address, while it stays beside this one.
+    /// Runs `work` on the object that was put or created at `address`, without removing it from
+    /// this object's shard.
     #[track_caller]
     pub fn at<U: Object, A>(
         &mut self,
@@ -271,7 +275,8 @@ impl<T: Object> Local<T> {
         answer
     }
 
-    /// Takes out an object that was put or created at an address, with all that calls have changed.
+    /// Removes the object that was put or created at `address`, and returns it in its current
+    /// state.
     #[track_caller]
     pub fn take<U: Object>(&mut self, address: Address) -> Local<U> {
         let object =
@@ -351,7 +356,7 @@ impl<T: Object> Local<T> {
         failures
     }
 
-    /// Its time, its number and its object.
+    /// Returns the time, the number and the object of the scheduled call that is due first.
     fn first_scheduled(&self) -> Option<(u64, u64, Address)> {
         let living = self.shard.objects.iter().filter(|(_, object)| !object.counters.is_destroyed);
         living
@@ -375,9 +380,9 @@ fn or_panic<A>(result: Result<A>) -> A {
     }
 }
 
-/// Whether a call succeeded, by what it returned.
+/// A mutator's return value, which shows whether the call succeeded.
 pub trait Outcome {
-    /// `None` if it did.
+    /// Returns the refusal, or `None` if the call succeeded.
     fn refusal(&self) -> Option<&Refusal> {
         None
     }

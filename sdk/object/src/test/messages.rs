@@ -11,9 +11,9 @@ use crate::host::{REGISTRY, machine};
 use crate::reach::{Arguments, Payment, Reply};
 
 impl<T: Object> Local<T> {
-    /// Runs the messages and replies of this object and those beside it, until none is left. A
+    /// Runs the messages and replies of all objects in the test's shard, until none is left. A
     /// message to an address without an object is refused. Returns the failures of the methods that
-    /// take replies; those replies stay pending until [`Local::retry`].
+    /// handle replies. Those replies stay pending until [`Local::retry`].
     ///
     /// # Panics
     /// If the objects never stop sending.
@@ -43,7 +43,7 @@ impl<T: Object> Local<T> {
         self.answer(sender, number, Err(Refusal::new(kind, "the test has failed this message")));
     }
 
-    /// Runs the replies again whose methods have failed, and then goes on like [`Local::deliver`].
+    /// Reruns the replies whose methods have failed, and then continues like [`Local::deliver`].
     #[track_caller]
     pub fn retry(&mut self) -> Vec<Refusal> {
         let (now, objects) = (self.shard.ordinal, self.shard().objects.values_mut());
@@ -53,8 +53,8 @@ impl<T: Object> Local<T> {
         self.deliver()
     }
 
-    /// The calls that this object has sent and that have not run, oldest first: the object, the
-    /// method, and the arguments.
+    /// Returns the messages that this object has sent and that have not run yet, oldest first. Each
+    /// has the receiving object, the method's id and the arguments.
     pub fn messages(&self) -> Vec<(Address, u32, Vec<u8>)> {
         let waiting = self.object().pending.values().filter(|message| message.reply.is_none());
         let call = |message: &Message| match &message.content {
@@ -70,7 +70,8 @@ impl<T: Object> Local<T> {
         self.object().pending.len()
     }
 
-    /// The sender, the number and the content of the oldest of some messages.
+    /// Returns the oldest runnable message that satisfies `is_wanted`, with its sender and its
+    /// number.
     fn oldest(&self, is_wanted: impl Fn(&Message) -> bool) -> Option<(Address, u64, Message)> {
         let objects = self.shard.objects.iter();
         let all = objects.flat_map(|(sender, object)| {
@@ -82,7 +83,9 @@ impl<T: Object> Local<T> {
             .map(|(sender, number, message)| (sender, number, message.clone()))
     }
 
-    /// Runs the oldest message or reply, if there is one. Only a reply can fail here.
+    /// Runs the oldest message or reply, if there is one. An error means that the method that
+    /// handles a reply has failed. A message that fails is not an error here, because its failure
+    /// becomes its reply.
     fn step(&mut self) -> Option<Result<()>> {
         let (sender, number, message) = self.oldest(|_| true)?;
         let Some(reply) = message.reply.clone() else {
@@ -100,7 +103,9 @@ impl<T: Object> Local<T> {
         };
         let outcome = self.operate(|| machine::enter(sender, Some(message.to), take));
         if outcome.is_err() && message.then.is_none() {
-            // Without a method of its own, a reply ends even if the receiver method fails.
+            // The sender has named no `#[reply]` method, so the call that failed was its
+            // `#[receiver]` handling the refund. Such a reply is not retried. Credit the refund
+            // without calling the program, and drop the message.
             let keep = || {
                 machine::receive(returned);
                 machine::end_pending(number);
@@ -115,7 +120,8 @@ impl<T: Object> Local<T> {
         Some(outcome.map_err(Refusal::from))
     }
 
-    /// The method that takes a reply, with its arguments.
+    /// Returns the method that handles `reply`, and its encoded arguments. That is the method named
+    /// with `then`, or else the `#[receiver]` if money comes back.
     fn call_for_reply(
         &self,
         sender: Address,
@@ -140,7 +146,8 @@ impl<T: Object> Local<T> {
         let refusal =
             reply.as_ref().err().map(|refusal| (refusal.kind.clone(), refusal.text.clone()));
         let reply = Reply { answer: reply.unwrap_or_default(), refusal }.to_bytes();
-        // The first byte of the array counts its items.
+        // Prepend the reply to the further arguments. The first byte of their CBOR array holds its
+        // length, so increment that.
         Some((*method, [&[further[0] + 1], &reply[..], &further[1..]].concat()))
     }
 
@@ -164,7 +171,7 @@ impl<T: Object> Local<T> {
         declared: Option<u64>,
         content: &Content,
     ) -> Result<Vec<u8>> {
-        // The registry takes every purchase, and returns no change.
+        // In a test, the registry accepts every purchase and returns no change.
         if object == REGISTRY && amount > 0 {
             return Ok(().to_bytes());
         }

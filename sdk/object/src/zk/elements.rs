@@ -2,10 +2,10 @@
 
 use crate::call::{Refusal, Result};
 
-/// The value of a signal: a number below the modulus of Circom's field, big endian.
+/// A value in a Circom circuit: a big-endian number below the modulus of the scalar field of BN254.
 pub type Element = [u8; 32];
 
-/// The halves of the modulus.
+/// The modulus of the field, as two big-endian halves.
 const MODULUS: [[u8; 16]; 2] = [
     0x30644e72e131a029b85045b68181585d_u128.to_be_bytes(),
     0x2833e84879b9709143e1f593f0000001_u128.to_be_bytes(),
@@ -18,7 +18,8 @@ pub fn element(number: u128) -> Element {
     bytes
 }
 
-/// An address or a hash as two elements of 16 bytes, because one element cannot hold all 32.
+/// Splits an address or a hash into two elements of 16 bytes each. A single element cannot hold
+/// every value of 32 bytes, because it must be below the modulus.
 pub fn halves(bytes: &[u8; 32]) -> [Element; 2] {
     [0, 1].map(|half| element(u128::from_be_bytes(bytes.as_chunks().0[half])))
 }
@@ -37,14 +38,14 @@ pub fn element_from_decimal(text: &str) -> Result<Element> {
     })
 }
 
-/// A decimal number below 2^256 without sign or leading zeros, big endian.
+/// Parses a decimal number below 2^256, without sign or leading zeros, into big-endian bytes.
 pub(super) fn number(text: &str) -> Option<[u8; 32]> {
     if matches!(text.as_bytes(), [] | [b'0', _, ..]) {
         return None;
     }
     let mut limbs = [0u32; 8];
-    // Nine digits at a time; only the first group can be shorter. Nothing wraps, but checked
-    // products take several times the fuel.
+    // Process nine digits at a time; only the first group can be shorter. The wrapping operations
+    // never overflow, and are used because checked products take several times the fuel.
     for digits in text.as_bytes().rchunks(9).rev() {
         let mut carry = 0u64;
         for digit in digits {

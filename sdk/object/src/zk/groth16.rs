@@ -1,15 +1,15 @@
 //! The verifier behind the host function `groth16_verify`. The ledger compiles this file too, so
 //! tests and replicas cannot disagree.
 //!
-//! | what | bytes |
+//! | item | encoding |
 //! | --- | --- |
-//! | coordinate | 32, big endian, below the modulus |
+//! | coordinate | 32 bytes, big endian, below the modulus |
 //! | point of G1 | x, y |
 //! | point of G2 | x₀, x₁, y₀, y₁, where x = x₀ + x₁·i. This is the order of snarkjs's JSON, not Ethereum's |
 //! | key | alpha in G1; beta, gamma and delta in G2; then `IC`, a point of G1 for the constant 1 and for each public input |
 //! | proof | A in G1, B in G2, C in G1 |
 //!
-//! No honest key or proof has the point at infinity, so it has no form.
+//! The point at infinity has no encoding, because no honest key or proof contains it.
 
 use ark_bn254::{Bn254, Fq, Fq2, Fr, G1Affine, G1Projective, G2Affine};
 use ark_ec::pairing::Pairing;
@@ -28,7 +28,7 @@ pub struct Key {
     pub ic: Vec<G1Affine>,
 }
 
-/// A key with the part of the pairings that is the same for all proofs.
+/// A verifying key with the part of the pairings precomputed that is the same for all proofs.
 #[derive(Clone, Debug)]
 pub struct PreparedKey {
     alpha: G1Affine,
@@ -57,7 +57,7 @@ impl Key {
         Ok(Key { alpha, beta, gamma, delta, ic })
     }
 
-    /// Makes it ready to verify proofs.
+    /// Precomputes the key's part of the pairings, for verifying proofs.
     pub fn prepare(self) -> PreparedKey {
         PreparedKey {
             alpha: self.alpha,
@@ -68,7 +68,7 @@ impl Key {
 }
 
 impl PreparedKey {
-    /// Whether the bytes are a proof about these inputs. Fails if the key is for another number of
+    /// Whether `proof` is valid for these public inputs. Fails if the key is for another number of
     /// inputs.
     pub fn verify(&self, proof: &[u8], inputs: &[Fr]) -> Result<bool, String> {
         let Some((constant, points)) =
@@ -102,8 +102,9 @@ pub fn g2_bytes(point: &G2Affine) -> Vec<u8> {
         .concat()
 }
 
-/// Takes one addition for each bit that is set, which is what fuel pays for. The sum of arkworks
-/// may start threads.
+/// Computes the sum of `points[i] * weights[i]` by double-and-add. This takes one addition for each
+/// set bit, which is what fuel is charged for. We avoid the multi-scalar multiplication of
+/// arkworks, because it may start threads.
 fn weighted_sum(points: &[G1Affine], weights: &[Fr]) -> G1Projective {
     let weights: Vec<_> = weights.iter().map(|weight| weight.into_bigint()).collect();
     let mut sum = G1Projective::ZERO;

@@ -1,14 +1,18 @@
-//! Turns the JSON of snarkjs into the bytes that the host takes.
+//! Converts the JSON files of snarkjs into the bytes that the host takes.
 //!
 //! All coordinates are decimal strings, so it is enough to collect the strings that follow each
-//! name. A parser of JSON would double the size of a program, and the host checks the points
+//! field's name. A JSON parser would double the size of a program, and the host checks the points
 //! anyway.
+//!
+//! The SDK reads this JSON and gives the host plain coordinates, so that no text parser is part of
+//! consensus.
 
 use super::elements::number;
 use crate::call::{Refusal, Result};
 use crate::data::Bytes;
 
-/// The third coordinate of a finite point, in each group.
+/// The third projective coordinate of a finite point, which is 1, as snarkjs writes it in G1 and in
+/// G2.
 const G1: &[&str] = &["1"];
 const G2: &[&str] = &["1", "0"];
 
@@ -37,7 +41,8 @@ fn read(json: &str, fields: &[(&str, &[&str])], kind: &str) -> Result<Bytes> {
     Ok(bytes)
 }
 
-/// The coordinates x and y of the points under a name.
+/// Returns the x and y coordinates of the points in the field `name`. `one` is the third coordinate
+/// that each point must have.
 fn points(strings: &[&str], name: &str, one: &[&str]) -> Option<Vec<[u8; 32]>> {
     let rest = strings.splitn(2, |string| *string == name).nth(1)?;
     let numbers = rest

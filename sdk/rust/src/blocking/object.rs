@@ -20,7 +20,7 @@ impl From<crate::SharedObject> for SharedObject {
 }
 
 impl SharedObject {
-    /// Without a signer it can only read.
+    /// Creates a client of the object at `address`. Without a signer, the client can only read.
     pub fn new(
         connection: &Connection,
         address: Address,
@@ -39,7 +39,7 @@ impl SharedObject {
         self.0.object_address()
     }
 
-    /// The same object, but its calls and reads give up after this time.
+    /// Returns a copy of this client whose calls and reads give up after `timeout`.
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> SharedObject {
         SharedObject(self.0.with_timeout(timeout))

@@ -1,4 +1,4 @@
-//! The blocking form of presence. The background thread renews it.
+//! The blocking form of presence. The background thread renews the sessions.
 
 use super::object::SharedObject;
 use super::runtime::block_on;
@@ -8,7 +8,7 @@ use crate::{Data, Error, Result};
 pub struct Presence<T>(crate::Presence<T>);
 
 impl<T: Data> Presence<T> {
-    /// For an object whose program has a field `Presence<T>`.
+    /// Creates the presence client of an object whose program has a field `Presence<T>`.
     pub fn new(object: &SharedObject) -> Presence<T> {
         Presence(crate::Presence::new(object.as_async()))
     }

@@ -1,4 +1,4 @@
-//! Waits for futures.
+//! The runtime on which the blocking client waits for futures.
 
 use crate::lock;
 use std::sync::{Arc, Mutex};
@@ -13,7 +13,8 @@ use tokio::runtime::{Builder, Runtime};
 /// runtime's thread, though, so prefer the asynchronous client there.
 pub fn block_on<T>(future: impl Future<Output = T>) -> T {
     let _entered = runtime().enter();
-    // The budget of a surrounding task would never be renewed.
+    // Opt out of tokio's cooperative budget. A surrounding task cannot yield while we block, so its
+    // budget would never be renewed.
     let mut future = Box::pin(tokio::task::coop::unconstrained(future));
     let waker = Waker::from(Arc::new(Unpark(thread::current())));
     loop {
@@ -32,7 +33,8 @@ impl Wake for Unpark {
     }
 }
 
-/// The runtime of this process. A forked process lacks its parent's threads, so it gets its own.
+/// Returns this process's background runtime, starting it if necessary. A forked process lacks its
+/// parent's threads, so it gets a new runtime.
 fn runtime() -> &'static Runtime {
     static RUNTIME: Mutex<Option<(u32, &Runtime)>> = Mutex::new(None);
     let (mut kept, process) = (lock(&RUNTIME), std::process::id());

@@ -1,9 +1,9 @@
-//! The open calls of a connection: one file for each, `FOLDER/GENESIS/ID.call`, with the signed
-//! operation.
+//! The journal of *open* calls, which are signed calls whose outcome no caller has received. Each
+//! has a file, `FOLDER/GENESIS/ID.call`, with the signed operation.
 //!
-//! The process that sends a call holds the lock of its file, which the system releases when that
-//! process dies. The lock only keeps the call off the list of open ones. Safety does not depend on
-//! it, because sending the same bytes twice is harmless.
+//! The process that sends a call holds a lock on its file, which the system releases when that
+//! process dies. The lock only hides the call from other processes that list open calls. Safety
+//! does not depend on it, because sending the same bytes twice is harmless.
 
 use crate::{Digest, Error, Result, durable};
 use smt_types::operation::MAX_OPERATION_BYTES;
@@ -40,18 +40,20 @@ impl Journal {
             let stored = written
                 .and_then(|()| fs::rename(&unfinished, &path))
                 .and_then(|()| durable::sync_dir(folder));
-            // The caller hears that nothing was sent, so nothing may send it later.
+            // If storing fails, the caller is told that nothing was sent. So remove the file,
+            // because a later process could otherwise find the call and send it.
             stored.inspect_err(|_| drop([&unfinished, &path].map(fs::remove_file)))?;
             Ok(Record { path, _locked: file })
         })
         .await
     }
 
-    /// The record of an open call, unless it has been finished.
+    /// Returns the record of an open call, or `None` if the call has been finished.
     pub(super) fn claim(&self, signed: &SignedOperation) -> Option<Record> {
         let path = self.path(signed);
         let file = File::open(&path).ok()?;
-        // If another process has claimed it too, both get the same outcome.
+        // Failing to lock is harmless: if another process also sends the call, both get the same
+        // outcome.
         drop(file.try_lock());
         Some(Record { path, _locked: file })
     }
@@ -100,14 +102,15 @@ impl Journal {
 }
 
 impl Record {
-    /// Forgets the call. If that fails, or a power cut undoes it, the call is listed again and has
-    /// the same outcome.
+    /// Removes the call from the journal. If that fails, or a power cut undoes it, the call is
+    /// listed again, and resending it yields the same outcome.
     pub(super) fn remove(self) {
         drop(fs::remove_file(&self.path));
     }
 }
 
-/// The call in a file, unless a process is sending it or has just finished it.
+/// Reads the call in the file at `path`. Returns `None` if a process is sending the call or has
+/// just finished it.
 fn read_abandoned(path: &Path) -> io::Result<Option<SignedOperation>> {
     let file = match File::open(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),

@@ -60,10 +60,10 @@ impl<C: From<Connection>> Builder<C> {
         Builder { network: Some(network), ..self }
     }
 
-    /// Stores each call in this folder from before it is sent until its caller has the outcome, so
-    /// that [`finish_calls`](Connection::finish_calls) can finish it after a restart. Each call
-    /// then waits for the disk. Calls with money are payments: a [`Wallet`](crate::Wallet) with the
-    /// same folder finishes those.
+    /// Stores each call in this folder before sending it, and keeps it until the caller has the
+    /// outcome, so that [`finish_calls`](Connection::finish_calls) can finish it after a restart.
+    /// Each call then waits for a disk write. Calls with money are payments, which a
+    /// [`Wallet`](crate::Wallet) with the same folder finishes.
     pub fn journal(self, folder: impl Into<PathBuf>) -> Self {
         Builder { journal: Some(folder.into()), ..self }
     }
@@ -105,7 +105,8 @@ impl<C: From<Connection>> Builder<C> {
     }
 }
 
-/// The error does not repeat the text, which may hold a secret.
+/// Parses an endpoint's URL into a WebSocket URL. The error names the endpoint by its position,
+/// `place`, because the URL may hold a secret.
 fn endpoint(text: &str, place: usize) -> Result<Uri> {
     let url = text
         .strip_prefix("http")
@@ -119,7 +120,7 @@ fn endpoint(text: &str, place: usize) -> Result<Uri> {
             ),
         )
     };
-    // The parser ignores a port that is out of range.
+    // The parser silently ignores a port that is out of range, so detect that case here.
     let has_bad_port = |url: &Uri| {
         url.port().is_none()
             && url

@@ -1,4 +1,4 @@
-//! Fetches a long genesis file in parts, and continues after a lost connection or a timeout.
+//! Downloads a long genesis file in parts, and resumes after a lost connection or a timeout.
 
 use crate::error::{hex_field, unreadable};
 use crate::{Digest, Result};
@@ -7,14 +7,17 @@ use smt_types::genesis::GENESIS_PART_BYTES;
 use std::collections::BTreeMap;
 use tokio::sync::Mutex;
 
-/// The genesis hash that each endpoint has named, and the bytes that it has sent so far. Only a
-/// whole file can be verified, so they are kept apart: otherwise an honest endpoint would be blamed
-/// for a liar's part.
+/// The partial downloads, by endpoint URL. Each has the genesis hash that the endpoint reported,
+/// and the bytes received so far.
+///
+/// Parts from different endpoints are never mixed, because only a whole file can be verified. If a
+/// mixed file were invalid, we could not tell which endpoint had sent the bad part.
 #[derive(Default)]
 pub(super) struct Downloads(Mutex<BTreeMap<String, (Digest, Vec<u8>)>>);
 
 impl Downloads {
-    /// The unverified file of an endpoint. `ask` calls `smt_getGenesis` there.
+    /// Downloads the rest of the genesis file from the endpoint at `url`, and returns the whole
+    /// file, unverified. `ask` calls `smt_getGenesis` on that endpoint.
     pub(super) async fn finish<F>(
         &self,
         url: &str,

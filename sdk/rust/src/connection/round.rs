@@ -1,7 +1,7 @@
-//! Calls for tools that a person waits for, such as `smt-node wallet`. They try each endpoint once
-//! and then report the failure, instead of retrying until a deadline.
+//! Calls for interactive tools, such as `smt-node wallet`. They make one *round*, in which each
+//! endpoint is tried once, and then report the failure instead of retrying until a deadline.
 
-use super::{Connection, ELSEWHERE};
+use super::{Connection, FAILOVER_KINDS};
 use crate::endpoint::{Endpoint, Query};
 use crate::error::bad_reply;
 use crate::{Network, Result};
@@ -15,18 +15,18 @@ use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// How long a call waits for an endpoint's rate limit. Others at the same address may have used it
-/// up.
+/// The longest time that a call waits out an endpoint's rate limit, which other clients at the same
+/// address may have used up.
 const RATE_PATIENCE: Duration = Duration::from_secs(5);
 
-/// The [`Endpoint`] of a [`Sender`](crate::send::Sender) that gives up on a wrong or permanent
-/// answer once each endpoint has had its turn.
+/// An [`Endpoint`] for a [`Sender`](crate::send::Sender). After a wrong answer or a permanent error
+/// it fails over, and it gives up once every endpoint has been tried.
 #[derive(Debug)]
 pub struct Round {
     connection: Connection,
-    /// The connection's turn at the last request.
+    /// The connection's failover counter at the time of the last request.
     turn: AtomicU64,
-    /// How many endpoints have not had their turn.
+    /// The number of endpoints that have not been tried yet.
     others: AtomicUsize,
 }
 
@@ -47,7 +47,8 @@ impl Endpoint for Round {
                 self.connection.call(method, &params)
             };
             match query {
-                // The sender repeats these by itself, and minds its deadline.
+                // Make a single attempt, because the sender retries these queries itself, within
+                // its own deadline.
                 Query::Submit(..) | Query::SubmitAll(..) | Query::Outcome(..) => call().await,
                 _ => self.connection.once_each(call).await,
             }
@@ -62,8 +63,9 @@ impl Endpoint for Round {
 }
 
 impl Connection {
-    /// Makes a JSON-RPC call, and repeats it at the next endpoint while another one may do better,
-    /// at most as often as there are endpoints. All calls but the faucet may be repeated.
+    /// Makes a JSON-RPC call. After an error that another endpoint might not return, it retries at
+    /// the next one, with at most one attempt per endpoint. All methods but the faucet are safe to
+    /// retry.
     ///
     /// # Errors
     /// The last endpoint's error. If no endpoint accepts a connection, `details["cause"]` has the
@@ -89,8 +91,9 @@ impl Connection {
         within_rate_limit(|| self.call(method, params)).await
     }
 
-    /// Goes to the first endpoint whose reply to `smt_nodeInfo` is wanted, or else to the first
-    /// that answers. In that case it returns how many have not answered, and otherwise 0.
+    /// Switches to the first endpoint whose reply to `smt_nodeInfo` satisfies `is_wanted`, and
+    /// returns 0. If none does, it switches to the first endpoint that answers, and returns the
+    /// number of endpoints that did not answer.
     pub async fn prefer(&self, is_wanted: impl Fn(&Value) -> bool) -> Result<usize> {
         let mut seen = BTreeSet::new();
         loop {
@@ -111,8 +114,8 @@ impl Connection {
         Ok(self.link().await?.index)
     }
 
-    /// Goes on to the next endpoint, if there is another one, because the caller has found an
-    /// answer to be of no use.
+    /// Fails over to the next endpoint, if there is another one. Call this when an endpoint's
+    /// answer turns out to be unusable.
     pub fn leave_endpoint(&self) {
         self.fail_over(self.turn());
     }
@@ -126,7 +129,7 @@ impl Connection {
             // Connecting tries every endpoint already, so its failure ends the round.
             self.link().await?;
             match attempt().await {
-                Err(error) if error.retryable || error.is(ELSEWHERE) => self.leave(turn),
+                Err(error) if error.retryable || error.is(FAILOVER_KINDS) => self.leave(turn),
                 definite => return definite,
             }
         }
@@ -134,7 +137,8 @@ impl Connection {
     }
 }
 
-/// Repeats an attempt that the rate limit has refused, if the endpoint asks for only a short wait.
+/// Runs `attempt`, and retries it after `rate_limited` as long as the total wait stays within
+/// `RATE_PATIENCE`.
 pub(super) async fn within_rate_limit<T, F: Future<Output = Result<T>>>(
     attempt: impl Fn() -> F,
 ) -> Result<T> {

@@ -1,8 +1,8 @@
 //! Where journals are kept: `networks/<number>/<address>` in a wallet's folder.
 //!
-//! A signature names its network only by the number, and `smt-node wallet sign` may know nothing
-//! else. So a network's directory is named after the number, and `pin.json` ties it to the first
-//! genesis that is seen with that number.
+//! A signature names its network only by its number, and `smt-node wallet sign` may know nothing
+//! else about it. So a network's directory is named after the number. The *pin*, `pin.json`, ties
+//! the directory to the first genesis that the wallet sees with that number.
 
 use super::{JournalError, Result};
 use crate::store::Store;
@@ -10,12 +10,12 @@ use serde::{Deserialize, Serialize};
 use smt_types::{Digest, NetworkId};
 use std::path::{Path, PathBuf};
 
-/// The version of everything in a network's directory. The pin file states it.
+/// The format version of everything in a network's directory. It is stored in the pin file.
 const VERSION: u32 = 1;
 
 const PIN: &str = "pin.json";
 
-/// Longest pin file, in bytes.
+/// The maximum size of a pin file, in bytes.
 const PIN_BYTES_MAX: usize = 4_096;
 
 /// The user's wallet folder, which `smt-node wallet` and this library share: `SMT_WALLET_DIR`, or
@@ -38,7 +38,7 @@ pub fn network_dir(folder: &Path, network: NetworkId) -> PathBuf {
 pub struct Pin {
     /// The genesis hash.
     pub hash: Digest,
-    /// Digest of the genesis file, with which a stored copy is cheap to check.
+    /// The digest of the genesis file, which makes a stored copy cheap to check.
     pub file: Digest,
 }
 
@@ -60,7 +60,7 @@ impl Pin {
     pub fn read(dir: &Path) -> Result<Option<Pin>> {
         let bytes = Store::on_disk(dir).read(PIN, PIN_BYTES_MAX);
         let Some(bytes) = bytes.map_err(|source| file_error(dir, source))? else { return Ok(None) };
-        // The version comes first, because a later one may have other fields.
+        // Check the version first, because a later version may have other fields.
         let Versioned { version } =
             serde_json::from_slice(&bytes).map_err(|error| damaged(dir, error))?;
         if version != VERSION {
@@ -77,7 +77,8 @@ impl Pin {
         }
     }
 
-    /// Pins a network's directory, unless it is pinned already. Returns the pin that it has.
+    /// Writes this pin to a network's directory, unless the directory already has one. Returns the
+    /// pin that is in effect, which may differ from `self`.
     pub fn keep(self, dir: &Path) -> Result<Pin> {
         let pin = PinFile {
             version: VERSION,
@@ -89,8 +90,8 @@ impl Pin {
         Pin::read(dir)?.ok_or_else(|| damaged(dir, "it was deleted while being read"))
     }
 
-    /// The directory of this genesis in a wallet's folder: that of its number, or `<number>-<hash>`
-    /// if another genesis has that one.
+    /// Returns the directory for this genesis in a wallet's folder. It is named after the network's
+    /// number, or `<number>-<hash>` if that directory is pinned to another genesis.
     pub(crate) fn directory(self, folder: &Path, network: NetworkId) -> Result<PathBuf> {
         let first = network_dir(folder, network);
         let other = first.with_file_name(format!("{network}-{}", self.hash.to_hex()));

@@ -1,4 +1,5 @@
-//! Chooses the next seq.
+//! Chooses the seq, the account's sequence number, for a new payment. A seq is *settled* once the
+//! network has used or voided it.
 
 use super::State;
 use smt_types::Seq;
@@ -7,7 +8,7 @@ use std::collections::BTreeMap;
 /// What to do before signing a new payment, and the seq to use.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// Earlier payments without an outcome, in seq order: send them again first.
+    /// The earlier payments that have no outcome yet, in seq order. They must be resent first.
     pub resend: Vec<Seq>,
     /// The seq of the next new payment.
     pub sign_at: Seq,
@@ -26,7 +27,7 @@ pub enum PlanError {
     Gap {
         /// The seq without a payment.
         missing: Seq,
-        /// The next seq with one.
+        /// The next higher seq at which the journal has a payment.
         held: Seq,
     },
     /// The requested seq was used.
@@ -43,7 +44,7 @@ pub enum PlanError {
 }
 
 impl PlanError {
-    /// Its stable name.
+    /// The stable, machine-readable name of the error.
     pub fn kind(&self) -> &'static str {
         match self {
             PlanError::Gap { .. } => "seq_gap",
@@ -53,15 +54,15 @@ impl PlanError {
     }
 }
 
-/// Chooses the next seq.
+/// Chooses the seq for a new payment, and the earlier payments to resend first.
 ///
-/// `next`: all lower seqs are proven to be settled; 0 if nothing is proven. `asked`: the user's
-/// choice. `held`: the seqs in the journal. The result is never in `held` and never a seq that a
-/// receipt or a seq proof shows to be settled.
+/// All seqs below `next` are proven to be settled, and `next` is 0 if nothing is proven. `asked` is
+/// the seq that the user requested, if any. `held` has the payments in the journal. The chosen seq
+/// is never in `held`, and never one that a receipt or a seq proof shows to be settled.
 pub fn plan(next: Seq, asked: Option<Seq>, held: &BTreeMap<Seq, State>) -> Result<Plan, PlanError> {
     let settled =
         held.iter().rev().find(|(_, state)| **state != State::Signed).map(|(seq, _)| *seq);
-    // An outcome proves that its seq and all lower ones are settled.
+    // If a payment is paid or dead, then its seq and all lower seqs are settled.
     let floor = match settled {
         Some(seq) => seq.next().ok_or(PlanError::Exhausted)?.max(next),
         None => next,
@@ -76,7 +77,8 @@ pub fn plan(next: Seq, asked: Option<Seq>, held: &BTreeMap<Seq, State>) -> Resul
         Some(seq) if seq < floor || held.contains_key(&seq) => {
             Err(PlanError::Used { asked: seq, next: sign_at })
         }
-        // A payment ahead of the next seq waits for the earlier ones anyway.
+        // A requested seq may leave a gap, because the network makes the payment wait for the
+        // earlier seqs anyway.
         Some(seq) => Ok(Plan { resend, sign_at: seq }),
         None => match held.range(sign_at..).next() {
             Some((later, _)) => Err(PlanError::Gap { missing: sign_at, held: *later }),

@@ -49,7 +49,7 @@ fn sign_next(dir: &Path, amount: u64, key: Option<&str>) -> Result<Entry> {
             lock.record(Entry { key: key.map(str::to_owned), ..signed(seq.0, amount) })?
         }
     };
-    journal.secure(slice::from_ref(&entry)).map(|()| entry)
+    journal.make_durable(slice::from_ref(&entry)).map(|()| entry)
 }
 
 #[test]
@@ -141,7 +141,7 @@ fn payment_is_claimed_as_long_as_somebody_is_at_work_on_it() {
         assert!(!second.is_left_over(Seq(0)).unwrap() && !second.claim(Seq(0)).unwrap());
         drop(clone);
         assert!(second.is_left_over(Seq(0)).unwrap());
-        second.bury(Seq(0), Fate::Void).unwrap();
+        second.mark_dead(Seq(0), Fate::Void).unwrap();
         second.reported(Seq(0)).unwrap();
         assert!(!second.claim(Seq(0)).unwrap(), "its outcome was received");
     });
@@ -155,7 +155,7 @@ fn paying_reads_only_the_newest_and_the_open_payments() {
                 .unwrap()
                 .record(keyed(seq, &format!("order {seq}")))
                 .unwrap();
-            journal.secure(&[entry]).unwrap();
+            journal.make_durable(&[entry]).unwrap();
             journal.finish(&[(Seq(seq), b"receipt".to_vec())]).unwrap();
             if seq != 2 {
                 journal.reported(Seq(seq)).unwrap();
@@ -173,8 +173,8 @@ fn second_payment_with_a_key_may_not_be_sent() {
     in_both_stores(|journal, _| {
         let lock = lock_within(&journal, 0).unwrap();
         let [first, second] = [0, 1].map(|seq| lock.record(keyed(seq, "order")).unwrap());
-        journal.secure(&[first]).unwrap();
-        assert!(journal.secure(&[second]).is_err());
+        journal.make_durable(&[first]).unwrap();
+        assert!(journal.make_durable(&[second]).is_err());
     });
 }
 
@@ -224,7 +224,7 @@ fn crash_leaves_the_first_payments_of_a_run_with_their_keys() {
         let known = journal.by_keys(&keys)?;
         assert_eq!(known, run[..known.len()]);
         lock_within(&journal, 0)?.record_all(&run[known.len()..])?;
-        journal.secure(&run)?;
+        journal.make_durable(&run)?;
         journal.finish(&receipts)?;
         journal.close(&[0, 1, 2, 3].map(Seq))
     };

@@ -1,8 +1,9 @@
 //! Keeps a request from being paid both before and after a restart of the network.
 //!
-//! A restarted network has a new number, and so a new journal. Seqs go on, and every payment of the
-//! old network is either in the start state or void. So a request that an old journal has signed
-//! may be signed again only if its seq was still free at the restart.
+//! A restarted network has a new number, and therefore a new journal. The networks that it
+//! continues are its *ancestors*. An account's seqs continue across the restart, and every payment
+//! of the old network is either in the start state or void. So a request that was signed in an old
+//! journal may be signed again only if its seq was still unused at the restart.
 
 use super::outcome::{Request, SendError};
 use super::{Result, Sender};
@@ -10,17 +11,21 @@ use crate::journal::{Entry, Journal, State};
 use smt_types::Seq;
 
 impl Sender<'_> {
-    /// Refuses a request whose payment on an earlier network may have been made. `sign_at` is the
+    /// Refuses a request that may already have been paid on an ancestor network. `sign_at` is the
     /// seq that would be signed now.
     ///
-    /// An endpoint cannot defeat this by naming too low a seq, because the new payment would then
-    /// never be paid.
+    /// An endpoint could report too low a next seq, so that the old payment's seq looks unused.
+    /// That does no harm: the new payment would then be signed at a used seq, and would never be
+    /// paid.
     pub(super) fn check_ancestors(&self, requests: &[&Request], sign_at: Seq) -> Result<()> {
         for old in self.journal.ancestors(self.network.genesis()) {
             for request in requests {
                 for entry in signed_for(&old, request)? {
                     let seq = entry.seq();
-                    if sign_at <= seq || self.journal.state(seq)? == State::Paid {
+                    // The old payment is void if its seq is still unused, or if this network's
+                    // journal has paid at that seq.
+                    let is_seq_unused = sign_at <= seq;
+                    if is_seq_unused || self.journal.state(seq)? == State::Paid {
                         continue;
                     }
                     let advice = match &entry.key {
@@ -45,7 +50,7 @@ impl Sender<'_> {
     }
 }
 
-/// The payments in an old journal that a request would have continued.
+/// Returns the payments in the journal `old` that `request` would have resumed.
 fn signed_for(old: &Journal, request: &Request) -> Result<Vec<Entry>> {
     if let Some(key) = &request.idempotency_key {
         return Ok(old.by_key(key)?.into_iter().collect());
@@ -53,12 +58,9 @@ fn signed_for(old: &Journal, request: &Request) -> Result<Vec<Entry>> {
     let mut equal = Vec::new();
     for entry in old.open_entries()? {
         let note = old.note(entry.seq())?;
-        if entry.key.is_none()
-            && !request.again
-            && request.is_for(&entry)
-            && !note.is_accepted
-            && note.state != State::Dead
-        {
+        let is_same_request = entry.key.is_none() && !request.again && request.is_for(&entry);
+        let is_resumable = !note.is_accepted && note.state != State::Dead;
+        if is_same_request && is_resumable {
             equal.push(entry);
         }
     }

@@ -1,4 +1,8 @@
-//! Sends recorded payments until a receipt or a seq proof ends each.
+//! Submits recorded payments until each has a proven outcome.
+//!
+//! A payment is *paid* once its receipt is verified. It is *dead* once a *seq proof*, signed by the
+//! payer's committee, shows that another payment took its seq or that the seq is void. An
+//! endpoint's unproven claims never settle a payment.
 
 use super::outcome::Backoff;
 use super::{
@@ -15,36 +19,36 @@ use smt_types::receipt::MAX_RECEIPT_BYTES;
 use smt_types::{Canonical as _, Digest, Epoch, PaymentId, Receipt, Seq};
 use std::collections::BTreeMap;
 
-/// With these errors an endpoint claims that the payment's seq is taken.
+/// The error kinds with which an endpoint claims that the payment's seq is taken.
 const TAKEN: &[&str] = &["seq_used", "void", "seq_conflict", "pruned"];
 
-/// A state signed this long after a payment became final includes it, unless the network was
-/// restarted. Microseconds.
+/// The time within which a final payment must appear in a signed state, in microseconds. If a state
+/// that is signed after this time lacks the payment, we conclude that the network was restarted.
 const RESTARTED_US: u64 = 60_000_000;
 
-/// Most payments in a submission if one of them calls a method, because a request has at most 1
-/// MiB.
+/// The maximum number of payments in one submission if any of them calls a method. Such payments
+/// are larger, and a request has at most 1 MiB.
 const CALLS_MAX: usize = 400;
 
-/// A submission that fails as a whole may be too long for the endpoint, so the next one has half as
-/// many payments, down to this number.
+/// The smallest size to which submissions shrink. A submission that fails as a whole may be too
+/// long for the endpoint, so the next one has half as many payments.
 const PART_MIN: usize = 16;
 
 /// What a delivery has learned so far.
 #[derive(Default)]
 struct Delivery {
-    /// For each payment its outcome, or the error of its last attempt.
+    /// Each payment's outcome, or the error of its last attempt.
     results: BTreeMap<Seq, Result<Sent>>,
     /// The stages that an endpoint has reported for unfinished payments.
     stages: BTreeMap<Seq, Progress>,
     /// The last receipt that was verified in full, and its epoch.
     verified: Option<(Receipt, Epoch)>,
-    /// Verified receipts that the journal lacks.
+    /// The verified receipts that are not yet stored in the journal.
     unstored: Vec<(Seq, Vec<u8>)>,
 }
 
 impl Delivery {
-    fn is_over(&self, entry: &Entry) -> bool {
+    fn is_finished(&self, entry: &Entry) -> bool {
         matches!(self.results.get(&entry.seq()), Some(Ok(_) | Err(SendError::Dead { .. })))
     }
 }
@@ -59,29 +63,31 @@ impl Sender<'_> {
     ) -> Vec<Outcome> {
         entries.sort_by_key(Entry::seq);
         let mut delivery = Delivery::default();
-        let error = Box::pin(self.persist(&entries, &mut delivery, patience)).await.err();
-        let mut outcome = |entry: &Entry| match error.as_ref().filter(|_| !delivery.is_over(entry))
-        {
-            Some(error) => Err(error.holding_up(entry)),
-            None => delivery.results.remove(&entry.seq()).unwrap_or_else(|| {
-                let cause = Box::new(Error::passing(
-                    "in_the_way",
-                    "another payment of the account has no outcome yet",
-                ));
-                Err(SendError::Unfinished {
-                    seq: entry.seq(),
-                    id: entry.id(),
-                    stage: None,
-                    waits: None,
-                    cause,
-                })
-            }),
-        };
+        let error =
+            Box::pin(self.submit_with_retries(&entries, &mut delivery, patience)).await.err();
+        let mut outcome =
+            |entry: &Entry| match error.as_ref().filter(|_| !delivery.is_finished(entry)) {
+                Some(error) => Err(error.to_unfinished(entry)),
+                None => delivery.results.remove(&entry.seq()).unwrap_or_else(|| {
+                    let cause = Box::new(Error::transient(
+                        "in_the_way",
+                        "another payment of the account has no outcome yet",
+                    ));
+                    Err(SendError::Unfinished {
+                        seq: entry.seq(),
+                        id: entry.id(),
+                        stage: None,
+                        waits: None,
+                        cause,
+                    })
+                }),
+            };
         entries.into_iter().map(|entry| (entry.clone(), outcome(&entry))).collect()
     }
 
-    /// Makes attempts until none is needed or worthwhile. It fails only if the journal does.
-    async fn persist(
+    /// Submits the payments and retries, until all have an outcome or further attempts are
+    /// pointless. The results go into `delivery`. This fails only if the journal does.
+    async fn submit_with_retries(
         &self,
         entries: &[Entry],
         delivery: &mut Delivery,
@@ -93,7 +99,7 @@ impl Sender<'_> {
             let known = match (self.journal.fate(seq)?, self.journal.receipt(seq)?) {
                 (Some(fate), _) => Err(SendError::Dead { seq, id: entry.id(), fate }),
                 (_, Some(receipt)) if patience.wait <= Progress::Final => {
-                    self.proven(entry, Progress::Final, receipt, delivery)
+                    self.verify_receipt(entry, Progress::Final, receipt, delivery)
                 }
                 _ => {
                     pending.push(entry.clone());
@@ -104,7 +110,8 @@ impl Sender<'_> {
         }
         delivery.unstored.clear();
         let journal = self.journal.clone();
-        let mut pending = off_thread(move || journal.secure(&pending).map(|()| pending)).await?;
+        let mut pending =
+            off_thread(move || journal.make_durable(&pending).map(|()| pending)).await?;
         let has_calls =
             pending.iter().any(|entry| entry.signed.payment.memo.len() > MAX_MEMO_BYTES);
         let (mut backoff, mut size) =
@@ -116,11 +123,11 @@ impl Sender<'_> {
                     size = PART_MIN.max(part.len() / 2);
                 }
                 let replies = replies.unwrap_or_else(|error| vec![Err(error); part.len()]);
-                if !self.attempt(part, replies, delivery, patience).await? {
+                if !self.process_replies(part, replies, delivery, patience).await? {
                     break;
                 }
             }
-            pending.retain(|entry| !delivery.is_over(entry));
+            pending.retain(|entry| !delivery.is_finished(entry));
             let Some(first) =
                 pending.iter().find(|entry| delivery.results.contains_key(&entry.seq()))
             else {
@@ -128,7 +135,8 @@ impl Sender<'_> {
             };
             let may_pass = delivery.results.values().any(|result| match result {
                 Err(SendError::Unfinished { .. }) => true,
-                // What a node has deleted will not come back.
+                // `pruned` is not worth waiting out, because data that a node has deleted will not
+                // come back.
                 Err(SendError::Unshown { said, .. }) => said != "pruned",
                 _ => false,
             });
@@ -138,7 +146,7 @@ impl Sender<'_> {
         }
     }
 
-    /// Submits payments in one call, and returns what the endpoint says about each.
+    /// Submits payments in one request, and returns the endpoint's reply for each.
     async fn submit_part(
         &self,
         part: &[Entry],
@@ -160,33 +168,34 @@ impl Sender<'_> {
 
     /// Verifies the replies to one submission, and stores their receipts. Returns whether it is
     /// worth submitting later payments.
-    async fn attempt(
+    async fn process_replies(
         &self,
         part: &[Entry],
         replies: Vec<crate::Result<Value>>,
         delivery: &mut Delivery,
         patience: Patience,
     ) -> Result<bool> {
-        let (mut is_doubted, mut is_stuck) = (false, false);
-        // A reply without a receipt costs more requests, which end at the first failure. Newer
-        // payments are likelier to have a proof.
+        let (mut has_proof_failed, mut is_stuck) = (false, false);
+        // A reply without a receipt needs further requests to fetch a proof, and we stop making
+        // such requests after the first one fails. So process the newest payment first, because
+        // nodes are more likely to still have proofs for newer payments.
         for (entry, reply) in part.iter().zip(replies).rev() {
             let needs_proof = reply
                 .as_ref()
                 .map_or_else(|error| error.is(TAKEN), |reply| reply["receipt"].is_null());
-            if needs_proof && is_doubted {
+            if needs_proof && has_proof_failed {
                 continue;
             }
             let result = self
                 .evaluate(entry, reply, delivery, patience)
                 .await
-                .map_err(|error| error.concerning(entry));
+                .map_err(|error| error.for_signed_payment(entry));
             if let Err(SendError::Unfinished { stage: Some(stage), .. }) = result {
                 delivery.stages.insert(entry.seq(), stage);
             }
             delivery.results.insert(entry.seq(), result);
-            is_doubted |= needs_proof && !delivery.is_over(entry);
-            is_stuck |= !needs_proof && !delivery.is_over(entry);
+            has_proof_failed |= needs_proof && !delivery.is_finished(entry);
+            is_stuck |= !needs_proof && !delivery.is_finished(entry);
         }
         self.store(delivery).await.map(|()| !is_stuck)
     }
@@ -200,7 +209,8 @@ impl Sender<'_> {
         Ok(stored.inspect_err(|_| delivery.results.retain(|seq, _| !seqs.contains(seq)))?)
     }
 
-    /// Verifies what the endpoint says about one payment.
+    /// Verifies the endpoint's reply about one payment, and converts it into an outcome or an
+    /// error.
     async fn evaluate(
         &self,
         entry: &Entry,
@@ -210,11 +220,11 @@ impl Sender<'_> {
     ) -> Result<Sent> {
         let (seq, id) = (entry.seq(), entry.id());
         let cause = match reply {
-            Ok(reply) => match self.reached(entry, &reply, delivery).await? {
+            Ok(reply) => match self.read_progress(entry, &reply, delivery).await? {
                 Ok(sent) if sent.stage >= patience.wait => return Ok(sent),
                 Ok(Sent { stage, .. }) => {
                     let error =
-                        Error::passing("timeout", format!("the payment is {}", stage.word()));
+                        Error::transient("timeout", format!("the payment is {}", stage.word()));
                     Error { stage: Some(stage.word().into()), ..error }
                 }
                 Err(cause) => cause,
@@ -222,7 +232,7 @@ impl Sender<'_> {
             Err(cause) => cause,
         };
         if cause.is(TAKEN) {
-            return self.judge(entry, &cause, delivery).await;
+            return self.verify_seq_taken(entry, &cause, delivery).await;
         }
         let stage = cause.stage.as_deref().and_then(Progress::parse);
         Err(match cause.retryable {
@@ -231,8 +241,10 @@ impl Sender<'_> {
         })
     }
 
-    /// Evaluates a reply to a submission: the payment as far as it has come, or why to ask again.
-    async fn reached(
+    /// Reads a successful reply to a submission, and verifies the receipt if the payment is final.
+    /// The inner result has the payment with the stage that it has reached. It is an error if the
+    /// reply is malformed, lacks an obtainable receipt, or reports that the payment has failed.
+    async fn read_progress(
         &self,
         entry: &Entry,
         reply: &Value,
@@ -250,7 +262,7 @@ impl Sender<'_> {
             return Ok(Err(match word.as_str() {
                 "void" => Error::new("void", "the payment is void"),
                 "rejected" => Error::new("internal", "the payment is rejected"),
-                "expired" => Error::passing("expired", "the payment is expired"),
+                "expired" => Error::transient("expired", "the payment is expired"),
                 _ => unreadable("stage"),
             }));
         };
@@ -266,33 +278,39 @@ impl Sender<'_> {
             hex_field(reply, "receipt")
         };
         match receipt {
-            Ok(receipt) => self.proven(entry, stage, receipt, delivery).map(Ok),
+            Ok(receipt) => self.verify_receipt(entry, stage, receipt, delivery).map(Ok),
             Err(cause) => Ok(Err(cause)),
         }
     }
 
-    /// What became of a payment whose seq is taken, as the endpoint says. It is paid if a receipt
-    /// proves it, and dead if the committee has signed that something else took the seq. Otherwise
-    /// its outcome is unknown.
-    async fn judge(&self, entry: &Entry, claim: &Error, delivery: &mut Delivery) -> Result<Sent> {
+    /// Checks an endpoint's `claim` that the payment's seq is taken. The payment is paid if a
+    /// receipt proves it, and dead if the committee has signed that something else took the seq.
+    /// Otherwise its outcome is unknown.
+    async fn verify_seq_taken(
+        &self,
+        entry: &Entry,
+        claim: &Error,
+        delivery: &mut Delivery,
+    ) -> Result<Sent> {
         let (seq, id) = (entry.seq(), entry.id());
         let receipt = match self.journal.receipt(seq)? {
             Some(receipt) => Ok(receipt),
             None => self.receipt(id).await,
         };
         if let Ok(receipt) = receipt {
-            return self.proven(entry, Progress::Final, receipt, delivery);
+            return self.verify_receipt(entry, Progress::Final, receipt, delivery);
         }
         let used_by =
             claim.details.get("used_by").and_then(|text| Digest::from_hex(text)).map(PaymentId);
         for known in [Some(id), used_by].into_iter().flatten() {
             let Ok(reply) = self.endpoint.ask(Query::SeqProof(known)).await else { continue };
             match self.network.fate(self.endpoint, &entry.signed.payment.slot(), &reply).await {
-                // Paid; its receipt will follow.
+                // The proof shows that this payment took the seq. Its receipt should be available
+                // on a later attempt.
                 Ok(Fate::Payment(kept)) if kept == id => break,
                 Ok(fate) => {
                     let journal = self.journal.clone();
-                    off_thread(move || journal.bury(seq, fate)).await?;
+                    off_thread(move || journal.mark_dead(seq, fate)).await?;
                     return Err(SendError::Dead { seq, id, fate });
                 }
                 Err(_) => {}
@@ -307,7 +325,7 @@ impl Sender<'_> {
 
     /// Verifies a payment's receipt. The receipts of one batch share their signatures, which are
     /// verified only once.
-    fn proven(
+    fn verify_receipt(
         &self,
         entry: &Entry,
         stage: Progress,
@@ -316,7 +334,9 @@ impl Sender<'_> {
     ) -> Result<Sent> {
         let (seq, id) = (entry.seq(), entry.id());
         let epoch = match &delivery.verified {
-            Some((verified, epoch)) if is_beside(verified, &receipt, entry) => *epoch,
+            Some((verified, epoch)) if is_receipt_from_same_batch(verified, &receipt, entry) => {
+                *epoch
+            }
             _ => {
                 let unproven = |cause| SendError::Unproven { seq, id, cause };
                 let (verified, shown) = self.network.verify(&receipt).map_err(unproven)?;
@@ -332,13 +352,15 @@ impl Sender<'_> {
         Ok(Sent { paid: Some(paid), ..Sent::new(entry, stage) })
     }
 
-    /// Completes the error of a payment's last attempt with what else can be learned.
+    /// Completes the error of a payment's last attempt, once no retries are left. It makes a few
+    /// more queries, so that the error can say whether the seq is settled or why the payment is
+    /// stuck.
     async fn give_up(&self, entry: &Entry, delivery: &mut Delivery) -> Result<()> {
         let Some(Err(error)) = delivery.results.remove(&entry.seq()) else { return Ok(()) };
         let stage = delivery.stages.get(&entry.seq()).copied();
         let error = match error {
             SendError::Unshown { seq, id, said, .. } => {
-                let next = self.shown_next(&entry.signed.payment.payer.address()).await;
+                let next = self.proven_next_seq(&entry.signed.payment.payer.address()).await;
                 SendError::Unshown {
                     seq,
                     id,
@@ -351,17 +373,20 @@ impl Sender<'_> {
                 if is_certified {
                     self.journal.certified(seq)?;
                 }
-                // It is final, though not at the wanted stage: paid, if its receipt is valid.
+                // The payment is reported as final but has not reached the wanted stage. Store its
+                // receipt if that is valid, so that it counts as paid.
                 if stage >= Some(Progress::Final)
                     && let Ok(receipt) = self.receipt(id).await
                 {
-                    if let Err(error) = self.proven(entry, Progress::Final, receipt, delivery) {
+                    if let Err(error) =
+                        self.verify_receipt(entry, Progress::Final, receipt, delivery)
+                    {
                         delivery.results.insert(seq, Err(error));
                         return Ok(());
                     }
                     self.store(delivery).await?;
                 }
-                let waits = if is_certified { None } else { self.waits(entry).await? };
+                let waits = if is_certified { None } else { self.why_stuck(entry).await? };
                 SendError::Unfinished { seq, id, stage, waits, cause }
             }
             other => other,
@@ -370,9 +395,10 @@ impl Sender<'_> {
         Ok(())
     }
 
-    /// Why a payment would wait forever, if it would.
-    async fn waits(&self, entry: &Entry) -> Result<Option<Waits>> {
-        let Some(next) = self.shown_next(&entry.signed.payment.payer.address()).await else {
+    /// Determines whether the payment is stuck for good, because of a gap in the seqs or because a
+    /// development network was restarted.
+    async fn why_stuck(&self, entry: &Entry) -> Result<Option<Waits>> {
+        let Some(next) = self.proven_next_seq(&entry.signed.payment.payer.address()).await else {
             return Ok(None);
         };
         let recent = self.journal.recent()?;
@@ -396,10 +422,13 @@ impl Sender<'_> {
     }
 }
 
-/// Whether `bytes` is a valid receipt of an entry, given a verified receipt of the same account.
-/// The entry's own signature is known to be valid, so if all other signed parts are equal, only the
-/// path and the signers' bits are left to check.
-fn is_beside(verified: &Receipt, bytes: &[u8], entry: &Entry) -> bool {
+/// Whether `bytes` is a valid receipt for `entry` from the same batch as `verified`, which is a
+/// fully verified receipt of the same account.
+///
+/// This needs no signature checks. The entry's own signature is known to be valid, so if all other
+/// signed parts equal those of `verified`, only the Merkle path and the signers' bits are left to
+/// check.
+fn is_receipt_from_same_batch(verified: &Receipt, bytes: &[u8], entry: &Entry) -> bool {
     Receipt::from_bytes(bytes, MAX_RECEIPT_BYTES).is_ok_and(
         |Receipt { header, payment, path, applied, hand_overs }| {
             (&header, &applied, &hand_overs)

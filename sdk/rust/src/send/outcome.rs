@@ -1,4 +1,7 @@
-//! The sender's requests and results.
+//! The requests, results and errors of the sender of payments.
+//!
+//! A *seq* is a payment's sequence number in the payer's account. A payment's *terms* are its
+//! payee, amount and memo.
 
 use crate::endpoint::Progress;
 use crate::journal::{Entry, JournalError, MAX_KEY_BYTES, PlanError, State};
@@ -10,17 +13,17 @@ use smt_types::{Address, Amount, PaymentId, Seq};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How far back a wallet searches for the payment of an idempotency key, unless it is told
-/// otherwise.
+/// The default for how far back a wallet searches for the payment of an idempotency key.
 pub const IDEMPOTENCY_PERIOD: Duration = Duration::from_secs(24 * 3600);
 
-/// Most payments that are signed and submitted together. A node holds 1,024 of one payer.
+/// The maximum number of payments that are signed and submitted together. A node holds up to 1,024
+/// waiting payments of one payer.
 pub const RUN_MAX: usize = 1_000;
 
-/// First pause between two tries; doubles up to [`PAUSE_MAX`].
+/// The first pause between two attempts. It doubles up to [`PAUSE_MAX`].
 const PAUSE_MIN: Duration = Duration::from_millis(50);
 
-/// Longest pause between two tries.
+/// The longest pause between two attempts.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// A payment to send.
@@ -28,17 +31,18 @@ const PAUSE_MAX: Duration = Duration::from_secs(1);
 pub struct Request {
     /// The payee.
     pub payee: Address,
-    /// Amount in base units.
+    /// The amount, in base units.
     pub amount: Amount,
-    /// Note to the payee, at most 64 bytes, or a [call](smt_types::payment::call_memo) of an
+    /// A note to the payee of at most 64 bytes, or a [call](smt_types::payment::call_memo) of an
     /// object's method.
     pub memo: Vec<u8>,
-    /// All requests with this key stand for one payment. 1 to 255 bytes.
+    /// The idempotency key, of 1 to 255 bytes. All requests with the same key result in one
+    /// payment.
     pub idempotency_key: Option<String>,
-    /// How far back to search for a payment that another device has made with that key. Zero turns
-    /// the search off.
+    /// How far back to search for a payment that another device has made with the idempotency key.
+    /// Zero turns the search off.
     pub idempotency_period: Duration,
-    /// Pay again even if an equal request without a key is unfinished.
+    /// Whether to pay again even if an equal request without an idempotency key is unfinished.
     pub again: bool,
     /// The seq to use; chosen automatically if `None`.
     pub seq: Option<Seq>,
@@ -59,8 +63,8 @@ impl Request {
         }
     }
 
-    /// Refuses what a node would refuse for its form. Once signed, such a payment could never get
-    /// an outcome.
+    /// Refuses a request that any node would refuse as malformed. Once signed, such a payment could
+    /// never get an outcome.
     pub fn check(&self, payer: &Address) -> Result<(), SendError> {
         if let Some(bytes) = self
             .idempotency_key
@@ -74,20 +78,21 @@ impl Request {
         Ok(check_form(payer, &self.payee, self.amount, &self.memo)?)
     }
 
-    /// Passes the payment that has this request's idempotency key, unless it has other terms.
+    /// Returns `entry`, the payment with this request's idempotency key, if it matches the request.
+    /// Fails with `Mismatch` if it has other terms, or another seq than the request names.
     pub(super) fn accept(&self, entry: Entry) -> Result<Entry, SendError> {
         let fits = self.is_for(&entry) && self.seq.is_none_or(|seq| seq == entry.seq());
         if fits { Ok(entry) } else { Err(SendError::Mismatch { seq: entry.seq(), id: entry.id() }) }
     }
 
-    /// Whether a payment has these terms.
+    /// Whether `entry` has this request's payee, amount and memo.
     pub(super) fn is_for(&self, entry: &Entry) -> bool {
         let payment = &entry.signed.payment;
         payment.payee == self.payee && payment.amount == self.amount && *payment.memo == *self.memo
     }
 }
 
-/// How far and how long to wait.
+/// The stage to wait for, and the deadline for reaching it.
 #[derive(Clone, Copy, Debug)]
 pub struct Patience {
     /// The stage to wait for.
@@ -111,7 +116,7 @@ impl Patience {
     }
 }
 
-/// Growing pauses between tries.
+/// An exponential backoff between attempts, up to a deadline.
 pub(super) struct Backoff {
     patience: Patience,
     pause: Duration,
@@ -122,7 +127,7 @@ impl Backoff {
         Backoff { patience, pause: PAUSE_MIN }
     }
 
-    /// Pauses, and tells whether there is time for another try.
+    /// Sleeps for the next pause, and returns whether there is time left for another attempt.
     pub(super) async fn pause(&mut self) -> bool {
         tokio::time::sleep(self.pause.min(self.patience.left())).await;
         self.pause = PAUSE_MAX.min(2 * self.pause);
@@ -135,11 +140,12 @@ impl Backoff {
 pub struct Sent {
     /// The payment.
     pub entry: Entry,
-    /// The stage reported by the endpoint; `final` and later ones only with a verified receipt.
+    /// The stage that the endpoint reported. It is `final` or later only if the receipt was
+    /// verified.
     pub stage: Progress,
-    /// What its receipts prove, from `final` on.
+    /// The payment as its receipts prove it. This is `None` before the stage `final`.
     pub paid: Option<Payment>,
-    /// Whether an earlier call has signed it.
+    /// Whether an earlier call signed the payment.
     pub resumed: bool,
     /// Earlier payments that were sent again first, with their outcomes.
     pub resent: Vec<(Seq, PaymentId, State)>,
@@ -157,9 +163,9 @@ pub enum SendError {
     /// The request cannot succeed. Nothing was signed.
     #[error("{message}; nothing was signed")]
     Refused {
-        /// Stable name for programs.
+        /// A stable, machine-readable name of the error.
         kind: &'static str,
-        /// For people.
+        /// A description for people.
         message: String,
     },
     /// The endpoint did not answer. Nothing was signed.
@@ -168,15 +174,15 @@ pub enum SendError {
     /// The signer has failed, or its signature is invalid. Nothing was stored or sent.
     #[error("{0}; nothing was signed")]
     Signer(#[source] Error),
-    /// The idempotency key stands for a payment with other terms. Nothing was signed.
+    /// The idempotency key belongs to a payment with other terms. Nothing was signed.
     #[error(
         "the idempotency key belongs to payment {id} at seq {seq}, which has other terms; nothing \
          was signed"
     )]
     Mismatch {
-        /// That payment's seq.
+        /// The seq of the payment that has the key.
         seq: Seq,
-        /// Its id.
+        /// The id of the payment that has the key.
         id: PaymentId,
     },
     /// Another device may have paid with the idempotency key. Nothing was signed.
@@ -187,9 +193,9 @@ pub enum SendError {
          period; 0 turns the search off"
     )]
     Unsearched {
-        /// The highest seq that may have that payment.
+        /// The highest seq that the search could not check.
         seq: Seq,
-        /// Why it is unknown.
+        /// The reason why the search stopped.
         cause: String,
     },
     /// An earlier payment must get its outcome first. Nothing was signed.
@@ -199,27 +205,28 @@ pub enum SendError {
          afford that one, pay in what is missing"
     )]
     InTheWay {
-        /// Its seq.
+        /// The earlier payment's seq.
         seq: Seq,
-        /// Its id.
+        /// The earlier payment's id.
         id: PaymentId,
-        /// Why it has none.
+        /// The reason why the earlier payment has no outcome.
         #[source]
         cause: Box<SendError>,
     },
-    /// The endpoint's next seq is not confirmed. Nothing was signed.
+    /// No signed state confirms the next seq that the endpoint reports. Nothing was signed.
     #[error(
         "the endpoint reports next seq {said}, but the newest state signed by the account's \
          committee has {shown}; nothing was signed. If the key was just used elsewhere, try again \
          later. Otherwise use another endpoint"
     )]
     NextSeq {
-        /// The endpoint's value.
+        /// The next seq that the endpoint reports.
         said: Seq,
-        /// The signed value.
+        /// The next seq in the newest signed state.
         shown: Seq,
     },
-    /// An equal payment exists at another seq. Nothing was signed.
+    /// An open payment with the same terms exists at another seq than the requested one. Nothing
+    /// was signed.
     #[error(
         "the outcome of the equal payment {id} at seq {seq} is unknown, so a payment at seq \
          {asked} might pay twice; nothing was signed"
@@ -229,71 +236,74 @@ pub enum SendError {
         asked: Seq,
         /// The equal payment's seq.
         seq: Seq,
-        /// Its id.
+        /// The equal payment's id.
         id: PaymentId,
     },
-    /// Signed and stored, but not at the wanted stage yet. The same request continues.
+    /// The payment is signed and stored, but has not reached the wanted stage yet. Repeating the
+    /// request resumes it.
     #[error("payment {id} at seq {seq} is {}, but has not reached the wanted stage: {cause}", word(*stage))]
     Unfinished {
-        /// Its seq.
+        /// The payment's seq.
         seq: Seq,
-        /// Its id.
+        /// The payment's id.
         id: PaymentId,
         /// The stage reached, if a node reported one.
         stage: Option<Progress>,
-        /// Why it would wait forever, if it would.
+        /// The reason why the payment would wait forever, if one is known.
         waits: Option<Waits>,
-        /// The last answer.
+        /// The error of the last attempt.
         #[source]
         cause: Box<Error>,
     },
-    /// It will never be applied, as signed by the committee of the payer's shard.
+    /// The payment will never be applied. A state signed by the committee of the payer's shard
+    /// proves this.
     #[error(
         "payment {id} at seq {seq} will never be applied: {} (signed by the shard's committee)",
         taken_by(fate)
     )]
     Dead {
-        /// Its seq.
+        /// The payment's seq.
         seq: Seq,
-        /// Its id.
+        /// The payment's id.
         id: PaymentId,
-        /// What took the seq.
+        /// How the seq was settled: it went to another payment, or it became void.
         fate: Fate,
     },
-    /// The object has refused it, as signed by the committee of the object's shard. The amount is
-    /// on its way back.
+    /// The object has refused the payment, and the amount is on its way back. A receipt signed by
+    /// the committee of the object's shard proves this.
     #[error("the object has refused payment {id} at seq {seq}: {}", refusal.text)]
     Returned {
-        /// Its seq.
+        /// The payment's seq.
         seq: Seq,
-        /// Its id.
+        /// The payment's id.
         id: PaymentId,
-        /// Why the object has refused it.
+        /// The object's reason for refusing the payment.
         refusal: Refusal,
         /// The receipt of the object's reply.
         receipt: Vec<u8>,
     },
-    /// The endpoint says that its seq went to another payment, but no signature confirms it.
+    /// The endpoint claims that the payment's seq went to another payment, but no signature
+    /// confirms that.
     #[error(
         "the endpoint reports `{said}` for payment {id} at seq {seq}, but no signature confirms it"
     )]
     Unshown {
-        /// Its seq.
+        /// The payment's seq.
         seq: Seq,
-        /// Its id.
+        /// The payment's id.
         id: PaymentId,
-        /// Whether the seq is settled in a state signed by the committee: the payment is paid, or
-        /// never will be.
+        /// Whether a state signed by the committee shows the seq as settled. If so, the payment is
+        /// either paid or never will be.
         is_passed: bool,
-        /// The kind of the endpoint's answer.
+        /// The error kind that the endpoint returned.
         said: String,
     },
-    /// The endpoint claims to refuse it permanently. It stays in the journal.
+    /// The endpoint claims to refuse the payment permanently. The payment stays in the journal.
     #[error("payment {id} at seq {seq} is refused: {cause}")]
     Rejected {
-        /// Its seq.
+        /// The payment's seq.
         seq: Seq,
-        /// Its id.
+        /// The payment's id.
         id: PaymentId,
         /// The endpoint's answer.
         #[source]
@@ -305,9 +315,9 @@ pub enum SendError {
          {cause}"
     )]
     Unproven {
-        /// Its seq.
+        /// The payment's seq.
         seq: Seq,
-        /// Its id.
+        /// The payment's id.
         id: PaymentId,
         /// What is wrong with the receipt.
         #[source]
@@ -316,7 +326,7 @@ pub enum SendError {
     /// The receipt belongs to another payment.
     #[error("asked for payment {id} at seq {seq}, the endpoint answered with payment {found}")]
     Confused {
-        /// Its seq.
+        /// The requested payment's seq.
         seq: Seq,
         /// The requested payment.
         id: PaymentId,
@@ -334,11 +344,11 @@ pub enum SendError {
 /// Why a payment would wait forever.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Waits {
-    /// An earlier seq comes first, at which this wallet has signed nothing.
+    /// The payment waits for this earlier seq, at which this wallet has signed nothing.
     Missing(Seq),
     /// The network does not know a payment for which this wallet has a receipt.
     OtherNetwork {
-        /// Its seq.
+        /// The seq of the payment that the network does not know.
         paid: Seq,
     },
 }
@@ -355,8 +365,8 @@ fn word(stage: Option<Progress>) -> &'static str {
 }
 
 impl SendError {
-    /// The request's payment, if it is signed. Unless it is [settled](SendError::settled), it may
-    /// be paid or be paid later.
+    /// Returns the seq and id of the request's payment, if one was signed. Unless it is
+    /// [settled](SendError::settled), that payment may already be paid, or may be paid later.
     pub fn payment(&self) -> Option<(Seq, PaymentId)> {
         match self {
             SendError::Unfinished { seq, id, .. }
@@ -380,26 +390,26 @@ impl SendError {
         }
     }
 
-    /// Once the request's payment is signed, no error may pass for one after which nothing was
-    /// signed.
-    pub(super) fn concerning(self, entry: &Entry) -> SendError {
-        if self.payment().is_some() { self } else { self.holding_up(entry) }
+    /// Ensures that this error names a signed payment, converting it to `Unfinished` for `entry` if
+    /// it does not. Once a payment is signed, no error may suggest that nothing was signed.
+    pub(super) fn for_signed_payment(self, entry: &Entry) -> SendError {
+        if self.payment().is_some() { self } else { self.to_unfinished(entry) }
     }
 
-    /// The error of a signed payment that has no outcome because of this error, which is not its
-    /// own.
-    pub(super) fn holding_up(&self, entry: &Entry) -> SendError {
+    /// Returns an `Unfinished` error for `entry`, a signed payment that is held up by this error.
+    /// The error itself concerns an earlier payment or the journal.
+    pub(super) fn to_unfinished(&self, entry: &Entry) -> SendError {
         let earlier = if let SendError::InTheWay { seq, id, .. } = self {
             Some((*seq, *id))
         } else {
             self.payment()
         };
         let cause = match earlier {
-            Some((seq, id)) => Error::passing(
+            Some((seq, id)) => Error::transient(
                 "in_the_way",
                 format!("the earlier payment {id} at seq {seq} has no outcome yet"),
             ),
-            None => Error::passing("store", self.to_string()),
+            None => Error::transient("store", self.to_string()),
         };
         SendError::Unfinished {
             seq: entry.seq(),

@@ -30,15 +30,17 @@ pub async fn await_reply(
 }
 
 impl Sender<'_> {
-    /// Adds the object's verified answer to a final payment, if its payee is an object.
+    /// If the payee is an object, waits for its verified reply and adds the answer to `sent`. A
+    /// refusal becomes `SendError::Returned`.
     pub(crate) async fn answered(&self, sent: Result<Sent>, patience: Patience) -> Result<Sent> {
         let sent = sent?;
         let entry = &sent.entry;
         if !entry.signed.payment.payee.is_object() {
             return Ok(sent);
         }
-        let reply =
-            Box::pin(self.reply(entry, patience)).await.map_err(|error| error.concerning(entry));
+        let reply = Box::pin(self.reply(entry, patience))
+            .await
+            .map_err(|error| error.for_signed_payment(entry));
         let Payment { answer, refusal, receipt, .. } = reply?;
         if let Some(refusal) = refusal {
             return Err(SendError::Returned { seq: entry.seq(), id: entry.id(), refusal, receipt });
@@ -47,8 +49,9 @@ impl Sender<'_> {
         Ok(Sent { stage: Progress::Credited, paid, ..sent })
     }
 
-    /// The reply from the journal, or else from the network. The journal keeps it, because an
-    /// idempotency key outlives a node's history.
+    /// Returns the object's reply from the journal, or else fetches and stores it. The journal
+    /// keeps replies because a request may be repeated with the same idempotency key much later,
+    /// when the nodes have already pruned the reply.
     async fn reply(&self, entry: &Entry, patience: Patience) -> Result<Payment> {
         let (seq, id) = (entry.seq(), entry.id());
         if let Some(reply) =
@@ -56,10 +59,10 @@ impl Sender<'_> {
         {
             return Ok(reply);
         }
-        let payment = (id, self.show(&entry.signed.payment.payee));
+        let payment = (id, self.with_prefix(&entry.signed.payment.payee));
         let reply =
             await_reply(self.endpoint, self.network, payment, patience).await.map_err(|cause| {
-                let cause = Error::passing(
+                let cause = Error::transient(
                     "outcome_unknown",
                     format!("no receipt shows the object's reply: {cause}"),
                 );
@@ -72,7 +75,7 @@ impl Sender<'_> {
                 }
             })?;
         let (journal, receipt) = (self.journal.clone(), reply.receipt.clone());
-        off_thread(move || journal.replied(seq, &receipt)).await?;
+        off_thread(move || journal.store_reply(seq, &receipt)).await?;
         Ok(reply)
     }
 }

@@ -1,14 +1,19 @@
-//! Searches an account's earlier seqs for the payments of idempotency keys, which another device
-//! may have made.
+//! Searches an account's earlier seqs for payments with given idempotency keys, which another
+//! device may have made.
 //!
-//! The key determines the payment's nonce. The search walks back from the seq that would be signed,
-//! and passes a seq only if the journal has paid it, or with a verified receipt or seq proof. It
-//! ends at seq 0, or at a payment that is older than the period.
+//! An idempotency key determines its payment's nonce, so the search looks for nonces. It walks back
+//! from the seq that would be signed next. It *passes* a seq only when it knows for certain how
+//! that seq was settled: either this journal has paid it, or a verified receipt or proof shows
+//! which payment used it or that it is void. What is known about passed seqs is cached in the
+//! journal as *spans* of consecutive seqs.
 //!
-//! Age is counted in epochs, because the device's clock may be wrong and a gateway can backdate its
-//! batch. A receipt names the last epoch that can have its payment, and with it all earlier seqs. A
-//! signed header names an epoch that has passed. A lie can only raise the first and lower the
-//! second, which makes the search longer.
+//! The search ends at seq 0, or at a payment that is older than the *idempotency period*, the time
+//! for which the user wants keys to be remembered.
+//!
+//! A payment's age is counted in epochs, because the device's clock may be wrong and a gateway can
+//! backdate its batch. A receipt gives an upper bound on the epoch of its payment, and so of all
+//! earlier seqs. A signed header gives a lower bound on the current epoch. So a lying endpoint can
+//! only make a payment look younger than it is, which merely makes the search longer.
 
 use super::outcome::{Backoff, IDEMPOTENCY_PERIOD};
 use super::{Patience, Result, SendError, Sender};
@@ -21,14 +26,15 @@ use smt_types::{Address, Domain, PublicKey, Seq, SignedPayment, Slot, hash};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// Most spans that a search passes, and that a journal keeps. Each payment of another device is
-/// one.
+/// The maximum number of spans that a search passes, and that a journal keeps. Each payment of
+/// another device is one span.
 const SPANS_MAX: usize = 10_000;
 
-/// Most receipts in a reply.
+/// The maximum number of receipts in a reply.
 const PAGE_MAX: u64 = 64;
 
-/// Looking at fewer payments of the journal again is cheaper than storing that they were searched.
+/// The shortest span of the journal's own payments that is worth storing. Checking fewer payments
+/// again is cheaper than the write.
 const OWN_WORTH_STORING: u64 = 16;
 
 /// How often endpoints have to answer `pruned` before the search fails.
@@ -40,21 +46,21 @@ type Found = (SignedPayment, Vec<u8>);
 /// What earlier searches have proven.
 #[derive(Default, Serialize, Deserialize)]
 struct Searched {
-    /// An epoch that has passed.
+    /// The latest epoch that is proven to have passed.
     epoch: u64,
-    /// By their first seqs.
+    /// The spans that were passed, by their first seqs.
     spans: BTreeMap<u64, Span>,
 }
 
-/// Consecutive seqs: one payment of another device, or any number that are void or paid by this
-/// journal.
+/// A range of consecutive seqs. It is either one payment of another device, or any number of seqs
+/// that are void or that this journal has paid.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 struct Span {
-    /// The seq after its last one.
+    /// The seq after the span's last one.
     end: u64,
-    /// All seqs before the span were settled by this epoch.
+    /// An epoch by which all seqs before the span were settled.
     epoch: u64,
-    /// The nonce of the other device's payment.
+    /// The payment's nonce, if the span is a payment of another device.
     nonce: Option<u64>,
 }
 
@@ -64,12 +70,12 @@ struct Search<'a> {
     payer: Address,
     searched: Searched,
     is_worth_storing: bool,
-    /// All seqs from here on are passed.
+    /// The lowest seq that the search has passed. All higher ones are passed too.
     reached: u64,
     /// The nonces that are not found yet.
     wanted: BTreeSet<u64>,
-    /// The payments with such nonces that were fetched, by seq. They count once the search reaches
-    /// them.
+    /// The fetched payments that have a wanted nonce, by seq. They move to `found` once the search
+    /// reaches them.
     fetched: BTreeMap<u64, Found>,
     found: BTreeMap<u64, Found>,
 }
@@ -82,8 +88,8 @@ pub(super) fn nonce(payer: &PublicKey, key: &str) -> u64 {
 }
 
 impl Sender<'_> {
-    /// The payments below the seq `next` that have one of these nonces, by nonce. The others are
-    /// proven to be unused within the period.
+    /// Searches the seqs below `next` for payments with the `wanted` nonces, and returns those that
+    /// it finds, by nonce. The other nonces are then proven to be unused within `period`.
     pub(super) async fn search(
         &self,
         next: Slot,
@@ -91,7 +97,7 @@ impl Sender<'_> {
         period: Duration,
         patience: Patience,
     ) -> Result<BTreeMap<u64, Found>> {
-        // A damaged file only costs a longer search.
+        // Ignore a damaged cache, which only makes the search longer.
         let searched = self
             .journal
             .searched(128 * SPANS_MAX)
@@ -123,14 +129,18 @@ impl Sender<'_> {
         if search.is_worth_storing {
             let kept = search.searched.compacted(self.epochs_in(period.max(IDEMPOTENCY_PERIOD)));
             self.journal
-                .keep_searched(&serde_json::to_vec(&kept).expect("numbers have a JSON form"))?;
+                .store_searched(&serde_json::to_vec(&kept).expect("numbers have a JSON form"))?;
         }
         end.map(|()| search.found)
     }
 
-    /// The most epochs that can pass in a period. Unequal clocks allow two for each epoch's length,
-    /// which is a second at most while a shard's time is ahead. Early cuts add one in two seconds,
-    /// after a few in a row.
+    /// Returns an upper bound on the number of epochs that can pass in `period`.
+    ///
+    /// Epochs can pass faster than the configured epoch length suggests:
+    ///
+    /// - If the replicas' clocks differ, two epochs can pass per epoch length.
+    /// - While a shard's time is ahead of the real time, the epoch length is at most a second.
+    /// - A shard can cut early. That adds a few epochs at once, and then one every two seconds.
     fn epochs_in(&self, period: Duration) -> u64 {
         let epoch_ms = u128::from(self.network.genesis().epoch_ms.clamp(1, 1_000));
         u64::try_from(5 * period.as_millis() / (2 * epoch_ms) + 8).unwrap_or(u64::MAX)
@@ -138,7 +148,8 @@ impl Sender<'_> {
 }
 
 impl Search<'_> {
-    /// Makes one attempt. It fails with [`SendError::Call`] if another one may get further.
+    /// Makes one attempt at the search, from the seq `next` back over `epochs` epochs. Fails with
+    /// [`SendError::Call`] if another attempt may get further.
     async fn walk(&mut self, next: u64, epochs: u64) -> Result<()> {
         let (mut settled_by, mut passed, mut has_epoch) = (u64::MAX, 0, false);
         self.reached = next;
@@ -175,7 +186,9 @@ impl Search<'_> {
                     (self.reached, settled_by, passed) = (first, span.epoch, passed + 1)
                 }
                 None if self.pass_own(floor)? => {}
-                // With a newer epoch, the last span may turn out to be old enough.
+                // Learn the current epoch before fetching more receipts. The span that we passed
+                // last may then turn out to be older than the idempotency period, which ends the
+                // search.
                 None if !has_epoch => has_epoch = self.learn_epoch().await.map(|()| true)?,
                 None => self.fetch(PAGE_MAX.min(self.reached - floor)).await?,
             }
@@ -183,8 +196,9 @@ impl Search<'_> {
         Ok(())
     }
 
-    /// Adds a span for the journal's own payments that come next, down to `floor`. The journal
-    /// knows their keys.
+    /// Adds a span for this journal's own paid payments directly below `reached`, down to `floor`
+    /// at most. They need no fetching, because the journal knows their idempotency keys. Returns
+    /// whether there were any.
     fn pass_own(&mut self, floor: u64) -> Result<bool> {
         let (Sender { journal, network, .. }, end) = (self.sender, self.reached);
         let mut first = end;
@@ -203,8 +217,11 @@ impl Search<'_> {
 
     async fn learn_epoch(&mut self) -> Result<()> {
         let (sender, payer) = (self.sender, &self.payer);
-        let reply =
-            sender.endpoint.ask(Query::Proof(sender.show(payer))).await.map_err(SendError::Call)?;
+        let reply = sender
+            .endpoint
+            .ask(Query::Proof(sender.with_prefix(payer)))
+            .await
+            .map_err(SendError::Call)?;
         let shown =
             sender.network.next_seq(sender.endpoint, payer, &reply).await.map_err(unproven)?;
         (self.searched.epoch, self.is_worth_storing) =
@@ -212,13 +229,15 @@ impl Search<'_> {
         Ok(())
     }
 
-    /// Adds spans for the seqs that come next: at least one, and at most `limit`.
+    /// Fetches and verifies how the seqs directly below `reached` were settled, and adds a span for
+    /// each seq. One call covers at least one seq and at most `limit`.
     async fn fetch(&mut self, limit: u64) -> Result<()> {
         let (sender, mut seq) = (self.sender, self.reached);
-        let query = Query::PayerReceipts(sender.show(&self.payer), Seq(seq), limit);
+        let query = Query::PayerReceipts(sender.with_prefix(&self.payer), Seq(seq), limit);
         let reply = match sender.endpoint.ask(query).await {
-            // No node has the payments from before a restart, so the search ends at the newest one
-            // that this device has signed.
+            // This seq was signed before a restart of the network, and no node has the payments
+            // from that time. So end the search here, by adding a span that covers all remaining
+            // seqs.
             Err(error)
                 if error.is(&["pruned"]) && self.was_signed_before_restart(Seq(seq - 1))? =>
             {
@@ -275,8 +294,8 @@ impl Search<'_> {
 }
 
 impl Searched {
-    /// Joins neighbouring spans without a nonce, and drops those that no search of so many epochs
-    /// reaches.
+    /// Merges adjacent spans that have no nonce, and drops the spans that are too old for a search
+    /// over `epochs` epochs to reach.
     fn compacted(self, epochs: u64) -> Searched {
         let mut spans = BTreeMap::<u64, Span>::new();
         for (first, mut span) in self.spans.into_iter().rev() {

@@ -1,6 +1,11 @@
-//! Pays a list of payees, in runs of consecutive seqs.
+//! Pays a list of payees in *runs*, which are groups of payments with consecutive seqs that are
+//! signed, stored and submitted together.
+//!
+//! Each payout needs an idempotency key. To continue an interrupted list, the caller simply submits
+//! the same list again, and the keys prevent double payments. The payments are ordinary ones, so
+//! nodes, receipts and circuits know nothing of runs.
 
-use super::{Relay, Wallet, received, unsigned};
+use super::{Relay, Wallet, error_before_signing, into_caller_result};
 use crate::send::{RUN_MAX, Request, Run, Sender};
 use crate::signer::Checked;
 use crate::{Address, Error, Payment, Result};
@@ -10,33 +15,37 @@ use std::collections::BTreeSet;
 /// One payment of [`Wallet::pay_many`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Payout {
-    /// Who is paid.
+    /// The payee's address.
     pub payee: Address,
-    /// Base units, without the fee.
+    /// The amount in base units, without the fee.
     pub amount: u64,
     /// The note to the payee. It may be empty.
     pub memo: Vec<u8>,
-    /// Names this payment, as in [`Wallet::pay_once`].
+    /// The key that identifies this payment, as in [`Wallet::pay_once`].
     pub idempotency_key: String,
 }
 
 impl Wallet {
-    /// Makes many payments, much faster than [`pay_once`](Self::pay_once) would, and returns the
-    /// result that it would give for each, in the order of the list. Repeat the call until none is
-    /// retryable: with one journal, no idempotency key is paid twice.
+    /// Makes many payments, much faster than repeated calls of [`pay_once`](Self::pay_once).
+    /// Returns the result that `pay_once` would give for each payout, in the order of the list.
+    /// Repeat the call until no result is retryable. As long as you use the same journal, no
+    /// idempotency key is paid twice.
     ///
-    /// It signs, stores and submits up to 1,000 payments at once, and each 1,000 have the whole
-    /// timeout. A signed payment cannot be withdrawn, so finish a list with the journal that began
-    /// it. Use its keys with another journal only two minutes after that.
+    /// Up to 1,000 payments are signed, stored and submitted at once, and each such group gets the
+    /// whole timeout. A signed payment cannot be withdrawn, so finish a list with the journal that
+    /// began it. Wait two minutes after that before you use its keys with another journal.
     ///
     /// # Errors
-    /// Only if it has signed nothing. It first checks each payout, and that the account can afford
-    /// all that are unpaid. For an invalid one, the details have its `index`.
+    /// The call as a whole fails only if it has signed nothing. It first checks each payout, and
+    /// that the account can afford all unpaid ones. If a payout is invalid, the error's details
+    /// have its `index`.
     pub async fn pay_many(&self, payouts: &[Payout]) -> Result<Vec<Result<Payment>>> {
         let (requests, signer) = (self.requests(payouts).await?, Checked::new(&*self.signer));
         let (mut results, mut has_signed, mut ended) = (Vec::new(), false, Vec::new());
         for part in requests.chunks(RUN_MAX) {
-            // A run checks only its own payments.
+            // A run checks only its own payments. If the list needs several runs, let the first run
+            // check the whole list, so that nothing is signed unless the account can afford all of
+            // it.
             let whole = (results.is_empty() && requests.len() > RUN_MAX).then_some(&requests[..]);
             match Box::pin(self.pay_run(
                 &signer,
@@ -73,7 +82,7 @@ impl Wallet {
             let (idempotency_key, idempotency_period) =
                 (Some(key.clone()), self.idempotency_period);
             let request = Request { idempotency_key, idempotency_period, ..request };
-            request.check(&payer).map_err(|error| unsigned(error, &relay))?;
+            request.check(&payer).map_err(|error| error_before_signing(error, &relay))?;
             let repeated =
                 || Error::new("invalid_value", "an earlier payout has the same idempotency key");
             keys.insert(key.clone()).then_some(request).ok_or_else(repeated)
@@ -90,11 +99,14 @@ impl Wallet {
             .collect()
     }
 
-    /// Sends one run, after checking the `whole` list. Adds its results, unless the call can still
-    /// fail as a whole.
+    /// Sends one run, and appends its results to `results`. If `whole` is given, that list is
+    /// checked first. If the run fails before this call has signed anything, only the error is
+    /// returned.
     ///
-    /// Until something is signed, a later run can fail the whole call. So finished payments stay
-    /// open until then, and `ended` collects them.
+    /// As long as nothing is signed, a later run can still fail the whole call, and the caller
+    /// would then receive no outcomes at all. So payments that were found to be already finished
+    /// must stay open in the journal for now. `ended` collects their seqs, so that they can be
+    /// closed later.
     async fn pay_run(
         &self,
         signer: &Checked,
@@ -111,13 +123,13 @@ impl Wallet {
             sender
                 .check_all(signer, whole, patience)
                 .await
-                .map_err(|error| unsigned(error, endpoint))?;
+                .map_err(|error| error_before_signing(error, endpoint))?;
         }
         let mut run = Run::default();
         let end = sender
             .send_run(signer, requests, patience, &mut run)
             .await
-            .map_err(|error| unsigned(error, endpoint));
+            .map_err(|error| error_before_signing(error, endpoint));
         *has_signed |= run.has_signed;
         if !*has_signed {
             end.clone()?;
@@ -128,7 +140,9 @@ impl Wallet {
         });
         for (request, sent) in requests.iter().zip(futures::future::join_all(outcomes).await) {
             results.push(match sent {
-                Some(sent) => received(sent, request.idempotency_key.as_deref(), endpoint, ended),
+                Some(sent) => {
+                    into_caller_result(sent, request.idempotency_key.as_deref(), endpoint, ended)
+                }
                 None => Err(end
                     .clone()
                     .expect_err("a run that has ended well has an outcome for each request")),

@@ -1,4 +1,5 @@
-//! A connection as the endpoint of one call.
+//! Adapts a connection to the `Endpoint` trait for one call of a wallet. Failover never gives up
+//! until the connection is closed, so the call retries until its deadline.
 
 use crate::endpoint::{Endpoint, Query};
 use crate::{Connection, Result};
@@ -9,14 +10,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Longest time for any answer.
+/// The time limit for a single request.
 const ANSWER_MAX: Duration = Duration::from_secs(10);
 
 /// Passes requests to a connection until a deadline.
 pub(super) struct Relay<'a> {
     connection: &'a Connection,
     deadline: Instant,
-    /// The connection's turn at the last request.
+    /// The connection's failover counter at the time of the last request.
     turn: AtomicU64,
 }
 

@@ -1,16 +1,22 @@
-//! Chunks by their part of the key space: which part a chunk is all of, and the chunk that is all
-//! around a path.
+//! Addresses the chunks of a trie snapshot by their position in the key space.
 //!
-//! A reader that has only the root cannot check a list of chunks until it has all of them, so it
-//! asks by part instead: a chunk's levels show which slots beside it are empty, so that a checked
-//! chunk is the whole content of its [`Span`], a part of the key space. Spans of neighbours meet,
-//! whoever cut the chunks and however large. So a reader asks for the chunk around the first path
-//! that nothing covers yet, an answer that does not cover it is refused at once, and when the spans
-//! cover everything nothing is missing.
+//! A *chunk* holds all entries below one *slot*, which is a position in the trie. It comes with its
+//! *levels*, the inner nodes from the root down to that slot. A *path* is a key written in base 3.
 //!
-//! A span ends where the next key's slot begins. It begins where the slot of the key before ends,
-//! or later, where a midstate hides what stands between: but never after that next slot's
-//! beginning, so no gap is left.
+//! A verifier that has only the root could not check a peer's list of chunks until it had
+//! downloaded all of them. So there is no such list, and the verifier requests chunks by path. A
+//! chunk's levels show which neighbouring slots are empty, so a verified chunk is known to hold all
+//! keys in a range of paths. That range is its [`Span`].
+//!
+//! The spans of neighbouring chunks leave no gap, whichever peer cut them and however large they
+//! are. So the verifier requests the chunk for the first path that is not covered yet, and at once
+//! refuses an answer that does not cover that path. When the spans cover the key space, nothing is
+//! missing.
+//!
+//! A span ends where the slot of the next key begins. It normally begins where the slot of the
+//! previous key ends. It may begin later if a level has a *midstate*, one hash state in place of
+//! two siblings, which hides which of the two is empty. But a span never begins after the chunk's
+//! own slot does, and the previous span reaches that far.
 
 use alloc::vec::Vec;
 
@@ -19,22 +25,26 @@ use crate::proof::{Level, OffPath};
 use crate::prove::level;
 use crate::{EMPTY_HASH, InnerNode, KeyPath, LeafNode, Nodes, Skip, Slot, node};
 
-/// A part of the key space, by paths.
+/// A range of the key space, given as key paths.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Span {
-    /// The first path in it.
+    /// The first path in the span.
     pub from: KeyPath,
-    /// The first path behind it; `None` if it reaches to the end.
+    /// The first path after the span, or `None` if the span reaches the end of the key space.
     pub until: Option<KeyPath>,
 }
 
 impl Span {
-    /// Whether a path is in it.
+    /// Whether `path` lies in the span.
     pub fn contains(&self, path: &KeyPath) -> bool {
         self.from <= *path && self.until.is_none_or(|until| *path < until)
     }
 
-    /// Of the chunk whose slot, at depth `slot` on `path`, is below all `levels`.
+    /// Computes the span of a chunk from its `levels`. The chunk's slot is at depth `slot` on
+    /// `path`.
+    ///
+    /// The span starts at the deepest level that has a non-empty sibling before the path. It ends
+    /// at the deepest level that has a non-empty sibling after the path.
     pub(super) fn of(levels: &[Level], root_depth: u8, slot: u8, path: &KeyPath) -> Self {
         let nothing = node::midstate(&EMPTY_HASH, &EMPTY_HASH);
         let (mut from, mut until, mut slot) = (None, None, slot);
@@ -42,7 +52,8 @@ impl Span {
             let branch = slot.saturating_sub(1);
             let begin = |turn| path.head(branch).with_trit(branch, turn);
             let turn = path.trit(branch);
-            // The nearest sibling on each side that is there, as far as the level shows them.
+            // Find out whether all siblings before the path are empty, and which is the first
+            // non-empty sibling after it.
             let (is_first, next) = match &level.off_path {
                 OffPath::Siblings([b, c]) if turn == 0 => {
                     (true, if *b != EMPTY_HASH { Some(1) } else { (*c != EMPTY_HASH).then_some(2) })
@@ -60,21 +71,22 @@ impl Span {
     }
 }
 
-/// Where to turn next on the way to a chunk.
+/// How the descent to a chunk chooses the next child.
 #[derive(Clone, Copy)]
 enum Way {
-    /// To the path.
-    On,
-    /// To the first key of what is left.
+    /// Follow the requested path.
+    Follow,
+    /// The requested path lies before this subtree, so descend towards its first key.
     First,
-    /// To the last.
+    /// The requested path lies after this subtree, so descend towards its last key.
     Last,
 }
 
-/// The chunk whose span holds `path`, not above depth `slot_min` and of at most `entries_max`
-/// entries, where that leaves a choice; `None` if the trie is empty.
+/// Builds the chunk whose span contains `path`, or returns `None` if the trie is empty.
 ///
-/// Cost: a visit a level, and one an entry for each slot from `slot_min` on that is tried.
+/// This descends from the root, and stops at the first slot that has at most `entries_max` entries
+/// and a depth of at least `slot_min`. If it reaches a leaf earlier, that leaf is the chunk. It
+/// visits one node per level, and the entries of each slot that it tries.
 pub fn chunk_at<N: Nodes>(
     nodes: &N,
     path: &KeyPath,
@@ -82,7 +94,7 @@ pub fn chunk_at<N: Nodes>(
     entries_max: usize,
 ) -> Option<Chunk> {
     let entries_max = entries_max.clamp(1, CHUNK_ENTRIES_MAX);
-    let (mut at, mut way, mut levels) = (nodes.root_slot(), Way::On, Vec::new());
+    let (mut at, mut way, mut levels) = (nodes.root_slot(), Way::Follow, Vec::new());
     loop {
         let inner = match nodes.open(at) {
             Slot::Empty => return None,
@@ -96,14 +108,14 @@ pub fn chunk_at<N: Nodes>(
         }
         let inner = inner?;
         let turn;
-        (turn, way) = choose(&inner, path, way)?;
+        (turn, way) = choose_child(&inner, path, way)?;
         levels.push(level(&inner, turn));
         at = nodes.child(at, turn);
     }
 }
 
-/// The entries of a slot in key order; `None` if there are more than `entries_max`, which is known
-/// once one too many is seen.
+/// Collects the entries below the slot `at`, in key order. Returns `None` as soon as it finds more
+/// than `entries_max`.
 fn slot_entries<N: Nodes>(nodes: &N, at: N::At, entries_max: usize) -> Option<Vec<ChunkEntry>> {
     let mut leaves = Vec::new();
     let mut stack = Vec::from([at]);
@@ -119,7 +131,7 @@ fn slot_entries<N: Nodes>(nodes: &N, at: N::At, entries_max: usize) -> Option<Ve
             }
         }
     }
-    // Values are copied only now.
+    // Copy the values only now that the slot is known to fit.
     let entry = |leaf: &LeafNode<'_>| ChunkEntry {
         key: *leaf.key,
         sum: leaf.sum,
@@ -128,23 +140,26 @@ fn slot_entries<N: Nodes>(nodes: &N, at: N::At, entries_max: usize) -> Option<Ve
     Some(leaves.iter().map(entry).collect())
 }
 
-/// The child to go on with. Where the path leads to nothing, what lies before it covers it; where
-/// nothing does, what lies behind.
-fn choose(inner: &InnerNode, path: &KeyPath, way: Way) -> Option<(u8, Way)> {
+/// Chooses the child of `inner` to descend into, and how to continue below it.
+///
+/// If `path` leads to an empty child, the path belongs to the span of the preceding chunk. So the
+/// descent turns to the nearest earlier child. If there is none, it turns to the nearest later
+/// child.
+fn choose_child(inner: &InnerNode, path: &KeyPath, way: Way) -> Option<(u8, Way)> {
     let is_there = |turn: &u8| inner.child(*turn) != EMPTY_HASH;
     let way = match way {
-        Way::On if inner.agrees(path) => {
+        Way::Follow if inner.agrees(path) => {
             let turn = inner.turn(path);
             if is_there(&turn) {
-                return Some((turn, Way::On));
+                return Some((turn, Way::Follow));
             }
             return match (0..turn).rev().find(is_there) {
                 Some(before) => Some((before, Way::Last)),
                 None => (turn..3).find(is_there).map(|behind| (behind, Way::First)),
             };
         }
-        Way::On if is_before(inner, path) => Way::First,
-        Way::On => Way::Last,
+        Way::Follow if is_before(inner, path) => Way::First,
+        Way::Follow => Way::Last,
         way => way,
     };
     let turn =
@@ -152,8 +167,8 @@ fn choose(inner: &InnerNode, path: &KeyPath, way: Way) -> Option<(u8, Way)> {
     turn.map(|turn| (turn, way))
 }
 
-/// Whether the path, which leaves the node's skip, does so before it: packed trits are ordered as
-/// trits are.
+/// Whether `path`, which differs from the node's skip, sorts before all keys below the node. Packed
+/// trits compare in the same order as the trits themselves.
 fn is_before(inner: &InnerNode, path: &KeyPath) -> bool {
     Skip::of_path(path, inner.slot, inner.skip.len).packed < inner.skip.packed
 }

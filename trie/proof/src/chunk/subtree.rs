@@ -1,4 +1,7 @@
-//! The hash of a slot from its entries, by the rules of the format alone.
+//! Computes the hash of a subtree from its entries alone, without building a trie.
+//!
+//! A *slot* at depth d is the position in the trie of all keys that share their first d trits
+//! (base-3 digits).
 
 use alloc::vec::Vec;
 
@@ -8,17 +11,17 @@ use crate::node::{SKIP_TRITS_MAX, Skip, VALUE_BYTES_MAX, inner_block};
 use crate::nodes::LeafNode;
 use crate::{EMPTY_HASH, Key, KeyPath, PATH_TRITS, Root};
 
-/// Why entries are not those of one slot.
+/// Why a list of entries cannot be the content of one slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SubtreeError {
-    /// A slot no path has.
+    /// The slot is deeper than a key path is long.
     #[error("slot at depth {0}")]
     Slot(u8),
-    /// Keys that do not ascend strictly.
+    /// The keys do not ascend strictly.
     #[error("key {} does not follow the one before it", blake3::Hash::from_bytes(*.0).to_hex())]
     KeyOrder(Key),
-    /// Keys that part above the slot.
+    /// The keys differ in a trit above the slot.
     #[error("the keys share {got} trits, those of the slot share {want}")]
     Prefix {
         /// Trits the first and the last key share.
@@ -26,19 +29,19 @@ pub enum SubtreeError {
         /// Depth of the slot.
         want: u8,
     },
-    /// A value longer than a trie holds.
+    /// A value is longer than the format allows.
     #[error("value of {0} bytes")]
     ValueLength(usize),
-    /// Sums that do not fit u64 together.
+    /// The total of the sums does not fit a u64.
     #[error("the sums overflow")]
     SumOverflow,
 }
 
-/// Hash and sum of the slot at depth `slot` that holds exactly these entries; with a trie's root
-/// depth and all its entries, the trie's root.
+/// Computes the hash and the sum of the slot at depth `slot` that holds exactly `entries`. Given a
+/// trie's root depth and all its entries, this is the trie's root.
 ///
-/// Cost: about two hashes of 128 bytes an entry, a level at a time; all preimages are in memory
-/// meanwhile.
+/// It costs about two hashes of 128 bytes per entry. The nodes are hashed one level at a time, and
+/// all their preimages are held in memory.
 ///
 /// # Errors
 ///
@@ -47,8 +50,8 @@ pub enum SubtreeError {
 pub fn subtree_root(slot: u8, entries: &[ChunkEntry]) -> Result<Root, SubtreeError> {
     let sum = check(slot, entries)?;
     let items: Vec<_> = entries.iter().map(|entry| (KeyPath::new(&entry.key), entry)).collect();
-    // Down: the preimages by distance from the slot. Inner nodes lack the hashes of their children
-    // so far.
+    // Going down, build the preimages of each level. Those of inner nodes still lack their
+    // children's hashes.
     let mut levels = Vec::new();
     let mut parts = Vec::from([Part { items: &items, slot, parent: 0, turn: 0 }]);
     parts.retain(|part| !part.items.is_empty());
@@ -59,7 +62,7 @@ pub fn subtree_root(slot: u8, entries: &[ChunkEntry]) -> Result<Root, SubtreeErr
         levels.push((parts, blocks));
         parts = below;
     }
-    // Up: each level goes through the many-lane kernel in one call.
+    // Going up, fill in the children's hashes, and hash each level in one SIMD call.
     let mut hashes = Vec::new();
     for (here, mut blocks) in levels.into_iter().rev() {
         for (child, hash) in parts.iter().zip(&hashes) {
@@ -75,7 +78,8 @@ pub fn subtree_root(slot: u8, entries: &[ChunkEntry]) -> Result<Root, SubtreeErr
     Ok(Root { hash: hashes.first().copied().unwrap_or(EMPTY_HASH), sum })
 }
 
-/// What entries of one slot have to fulfil; answers their sum.
+/// Checks that `entries` can be the content of one slot at depth `slot`, and returns the total of
+/// their sums.
 pub(super) fn check(slot: u8, entries: &[ChunkEntry]) -> Result<u64, SubtreeError> {
     if let Some([_, entry]) = entries.array_windows().find(|[a, b]| a.key >= b.key) {
         return Err(SubtreeError::KeyOrder(entry.key));
@@ -97,19 +101,21 @@ pub(super) fn check(slot: u8, entries: &[ChunkEntry]) -> Result<u64, SubtreeErro
         .ok_or(SubtreeError::SumOverflow)
 }
 
-/// The entries of one slot: at least one, and such that they pass [`check`].
+/// A non-empty slot of the subtree, with the entries below it. They have passed [`check`].
 struct Part<'a> {
     items: &'a [(KeyPath, &'a ChunkEntry)],
     /// Depth of the slot.
     slot: u8,
-    /// Index of its parent in the level above, and which child it is.
+    /// The index of this part's parent in the level above. `turn` is which child of that parent it
+    /// is.
     parent: usize,
     turn: usize,
 }
 
 impl Part<'_> {
-    /// The preimage of what stands in the slot, without the hashes of children. Adds those to
-    /// `below`; `index` is this part's in its level.
+    /// Builds the hash preimage of this slot's node, but leaves the children's hashes empty.
+    /// Appends a `Part` for each non-empty child to `below`. `index` is this part's position in its
+    /// own level, by which the children refer to it.
     fn block(&self, index: usize, below: &mut Vec<Self>) -> Block {
         let Self { items, slot, .. } = *self;
         let (first, last) = match items {

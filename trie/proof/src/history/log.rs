@@ -1,14 +1,14 @@
-//! All nodes of a history: what proofs are made from.
+//! Storage for all nodes of a history's Merkle tree, from which proofs are built.
 
 use alloc::vec::Vec;
 
 use super::{History, HistoryFull, HistoryRoot, bag};
 use crate::Hash;
 
-/// A history whose complete subtrees can be read: in memory [`HistoryLog`], on disk whatever a node
-/// keeps.
+/// Read access to the complete subtrees of a history. [`HistoryLog`] implements this in memory, and
+/// a replica implements it on disk.
 ///
-/// What to keep comes from [`History::append_with`]; a node, once complete, never changes.
+/// [`History::append_with`] reports the nodes to store. A complete node never changes.
 pub trait HistoryNodes {
     /// Number of entries.
     fn size(&self) -> u64;
@@ -31,9 +31,9 @@ pub trait HistoryNodes {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("node {index} of height {height} of the history is not kept")]
 pub struct MissingNode {
-    /// Its height; 0 is an entry.
+    /// The node's height, where 0 is the leaf of an entry.
     pub height: u8,
-    /// Its index among the nodes of its height.
+    /// The node's index among the nodes of its height.
     pub index: u64,
 }
 
@@ -51,18 +51,18 @@ impl HistoryLog {
         Self::default()
     }
 
-    /// Adds an entry behind all others. Cost: two hashes on average.
+    /// Appends an entry. This costs two hashes on average.
     ///
     /// # Errors
     ///
-    /// [`HistoryFull`]; nothing is changed then.
+    /// [`HistoryFull`], in which case the history is unchanged.
     pub fn append(&mut self, entry: &Hash) -> Result<(), HistoryFull> {
         let levels = &mut self.levels;
         self.history.append_with(entry, |height, _, hash| {
             if levels.len() <= usize::from(height) {
                 levels.push(Vec::new());
             }
-            // Nodes of one height complete in the order of their indices.
+            // Nodes of one height are completed in index order, so pushing puts each at its index.
             if let Some(level) = levels.get_mut(usize::from(height)) {
                 level.push(*hash);
             }
@@ -74,7 +74,7 @@ impl HistoryLog {
         self.history.root()
     }
 
-    /// The appender of this history.
+    /// Returns the compact state of this history, which is enough to append to it.
     pub fn history(&self) -> &History {
         &self.history
     }
@@ -90,8 +90,9 @@ impl HistoryNodes for HistoryLog {
     }
 }
 
-/// Hash of the tree over `len` entries from `start` on, where `start` is a multiple of the largest
-/// power of two up to `len`.
+/// Computes the hash of the tree over the `len` entries from `start` on. `start` must be a multiple
+/// of the largest power of two that is at most `len`, so that the range consists of complete
+/// subtrees.
 pub(super) fn range_hash<N: HistoryNodes + ?Sized>(
     nodes: &N,
     start: u64,

@@ -1,4 +1,8 @@
-//! Proofs about a history: their one encoding, their making and their check. Format: module header.
+//! Builds, encodes and verifies proofs about a *history*, an append-only Merkle tree in the shape
+//! of RFC 6962. The header of `history.rs` specifies the format.
+//!
+//! An encoded proof begins with two numbers: an entry's index and the history's size for inclusion,
+//! or the old and the new size for consistency.
 
 use alloc::vec::Vec;
 
@@ -6,20 +10,21 @@ use super::log::range_hash;
 use super::{HISTORY_SIZE_MAX, HistoryNodes, HistoryRoot, MissingNode, leaf_hash, node_hash};
 use crate::Hash;
 
-/// Longest encoding of a proof about a history, in bytes: two numbers and at most 49 hashes.
+/// The greatest size of an encoded history proof, in bytes: two numbers and at most 49 hashes.
 pub const HISTORY_PROOF_BYTES_MAX: usize = 16 + 49 * 32;
 
-/// Why bytes are no proof about a history.
+/// Why bytes cannot be decoded as a history proof.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum HistoryDecodeError {
-    /// Fewer bytes than the two numbers have.
+    /// The input is too short for the two leading numbers.
     #[error("history proof of {got} bytes")]
     TooShort {
         /// Length of the input.
         got: usize,
     },
-    /// The numbers are no index in a history, or not the sizes of a history and a later one.
+    /// The two leading numbers are out of range: the index is not below the size, the old size
+    /// exceeds the new one, or the size is too large.
     #[error("history proof for {first} in {size}")]
     Numbers {
         /// Index, or old size.
@@ -27,17 +32,17 @@ pub enum HistoryDecodeError {
         /// Size, or new size.
         size: u64,
     },
-    /// Not the length the two numbers ask for.
+    /// The input does not have the length that the two leading numbers imply.
     #[error("history proof of {got} bytes, its numbers ask for {want}")]
     Length {
         /// Length of the input.
         got: usize,
-        /// What it should be.
+        /// The expected length.
         want: usize,
     },
 }
 
-/// Why a proof about a history cannot be made, or does not show what it should.
+/// Why a history proof cannot be built, or fails verification.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum HistoryError {
@@ -54,7 +59,7 @@ pub enum HistoryError {
     /// A node the proof needs is not kept.
     #[error("cannot read the history")]
     Missing(#[from] MissingNode),
-    /// The proof is about another entry, or other sizes, than asked.
+    /// The proof is for another index or other sizes than the verifier asked about.
     #[error("history proof for {got_first} in {got_size}, asked for {want_first} in {want_size}")]
     OtherQuestion {
         /// The proof's index or old size.
@@ -70,11 +75,11 @@ pub enum HistoryError {
     #[error("history proof leads to {}, the history of {size} entries has {}",
         blake3::Hash::from_bytes(*got).to_hex(), blake3::Hash::from_bytes(*want).to_hex())]
     HashMismatch {
-        /// Size of the history that does not fit.
+        /// The size of the history whose hash does not match.
         size: u64,
-        /// Where the proof leads.
+        /// The hash that the proof leads to.
         got: Hash,
-        /// What the root given has.
+        /// The hash in the given root.
         want: Hash,
     },
 }
@@ -84,7 +89,7 @@ pub enum HistoryError {
 pub struct InclusionProof {
     index: u64,
     size: u64,
-    /// Leaf side first; as many as [`inclusion_path`] has.
+    /// The sibling hashes from the leaf up to the root, one for each item of [`inclusion_path`].
     hashes: Vec<Hash>,
 }
 
@@ -93,11 +98,11 @@ pub struct InclusionProof {
 pub struct ConsistencyProof {
     old: u64,
     new: u64,
-    /// Leaf side first; as many as [`ConsistencyPath::hashes`] says.
+    /// The hashes from the leaves up to the root. [`ConsistencyPath::hashes`] gives their number.
     hashes: Vec<Hash>,
 }
 
-/// An entry shown to be in a history.
+/// An entry whose inclusion in a history has been verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct VerifiedHistoryEntry {
@@ -169,7 +174,7 @@ impl InclusionProof {
         encode(self.index, self.size, &self.hashes)
     }
 
-    /// Reads a proof; accepts exactly what [`InclusionProof::encode`] can give.
+    /// Decodes a proof. Accepts exactly the outputs of [`InclusionProof::encode`].
     ///
     /// # Errors
     ///
@@ -197,13 +202,16 @@ impl InclusionProof {
         index: u64,
         entry: &Hash,
     ) -> Result<VerifiedHistoryEntry, HistoryError> {
-        same_question((self.index, self.size), (index, root.size))?;
-        same_hash(&self.root(entry).hash, root)?;
+        check_numbers((self.index, self.size), (index, root.size))?;
+        check_hash(&self.root(entry).hash, root)?;
         Ok(VerifiedHistoryEntry { index, entry: *entry })
     }
 
-    /// The one history that the proof shows `entry` in, for readers who know a digest of the root
-    /// and not the root itself. Cost: at most 49 hashes.
+    /// Computes the root that the history must have if this proof is valid for `entry`. This costs
+    /// at most 49 hashes.
+    ///
+    /// It is for verifiers that know only a digest of the true root. They must hash the result and
+    /// compare the two digests.
     pub fn root(&self, entry: &Hash) -> HistoryRoot {
         let path = inclusion_path(self.index, self.size);
         let climb = path.iter().rev().zip(&self.hashes);
@@ -246,7 +254,7 @@ impl ConsistencyProof {
         encode(self.old, self.new, &self.hashes)
     }
 
-    /// Reads a proof; accepts exactly what [`ConsistencyProof::encode`] can give.
+    /// Decodes a proof. Accepts exactly the outputs of [`ConsistencyProof::encode`].
     ///
     /// # Errors
     ///
@@ -273,18 +281,20 @@ impl ConsistencyProof {
         old: &HistoryRoot,
         new: &HistoryRoot,
     ) -> Result<VerifiedExtension, HistoryError> {
-        same_question((self.old, self.new), (old.size, new.size))?;
+        check_numbers((self.old, self.new), (old.size, new.size))?;
         if self.old == 0 {
-            // Every history begins with the empty one; there is nothing to lead up to `new`.
-            same_hash(&HistoryRoot::EMPTY.hash, old)?;
+            // Every history begins with the empty one, so the proof has no hashes. Only check that
+            // an empty history has the empty hash.
+            check_hash(&HistoryRoot::EMPTY.hash, old)?;
             if self.new == 0 {
-                same_hash(&HistoryRoot::EMPTY.hash, new)?;
+                check_hash(&HistoryRoot::EMPTY.hash, new)?;
             }
             return Ok(VerifiedExtension { old: *old, new: *new });
         }
         let path = ConsistencyPath::new(self.old, self.new);
         let mut hashes = self.hashes.iter();
-        // Where the old history is a subtree of the new one, its hash is not sent.
+        // If the old history is itself a subtree of the new one, the proof omits its hash, which
+        // the verifier already has.
         let base =
             if path.base.is_some() { hashes.next().copied().unwrap_or_default() } else { old.hash };
         let (mut old_hash, mut new_hash) = (base, base);
@@ -294,8 +304,8 @@ impl ConsistencyProof {
                 old_hash = sibling.join(&old_hash, hash);
             }
         }
-        same_hash(&old_hash, old)?;
-        same_hash(&new_hash, new)?;
+        check_hash(&old_hash, old)?;
+        check_hash(&new_hash, new)?;
         Ok(VerifiedExtension { old: *old, new: *new })
     }
 }
@@ -312,7 +322,8 @@ impl Sibling {
         range_hash(nodes, self.start, self.len)
     }
 
-    /// The node over this sibling, which has `hash`, and the path's own subtree.
+    /// Computes the parent of this sibling, whose hash is `hash`, and of the subtree on the path,
+    /// whose hash is `below`.
     fn join(&self, below: &Hash, hash: &Hash) -> Hash {
         if self.is_left { node_hash(hash, below) } else { node_hash(below, hash) }
     }
@@ -326,8 +337,8 @@ struct Range {
 }
 
 impl Range {
-    /// Splits at the largest power of two below `len`, at least 2, and goes into the half of entry
-    /// `index`.
+    /// Descends into the half that contains the entry `index`, and returns the other half. The
+    /// range splits at the largest power of two below `len`, which must be at least 2.
     fn descend(&mut self, index: u64) -> Sibling {
         let left = 1 << self.len.saturating_sub(1).ilog2();
         let (middle, right) = (self.start.saturating_add(left), self.len.saturating_sub(left));
@@ -342,7 +353,8 @@ impl Range {
     }
 }
 
-/// The siblings of the path to entry `index` of `size`, root side first. `index` is below `size`.
+/// Lists the siblings on the path from the root to the entry `index` in a history of `size`
+/// entries. `index` must be below `size`.
 fn inclusion_path(index: u64, size: u64) -> Vec<Sibling> {
     let mut range = Range { start: 0, len: size };
     let mut siblings = Vec::new();
@@ -352,26 +364,26 @@ fn inclusion_path(index: u64, size: u64) -> Vec<Sibling> {
     siblings
 }
 
-/// What a consistency proof holds.
+/// The subtrees whose hashes make up a consistency proof.
 struct ConsistencyPath {
-    /// Root side first.
+    /// The siblings on the path from the root to `base`.
     siblings: Vec<Sibling>,
-    /// The subtree below the siblings, with which both histories begin to differ; `None` if it is
-    /// the old history.
+    /// The subtree that ends with the old history's last entry, as (start, length). It is `None` if
+    /// that subtree is the whole old history, whose hash the verifier already has.
     base: Option<(u64, u64)>,
 }
 
 impl ConsistencyPath {
-    /// For sizes `old <= new`.
+    /// Computes the path for the sizes `old` and `new`, where `old <= new`.
     fn new(old: u64, new: u64) -> Self {
         let mut siblings = Vec::new();
-        // The empty history is no subtree of any.
+        // An empty old history needs no hashes.
         let Some(last) = old.checked_sub(1) else {
             return Self { siblings, base: None };
         };
         let mut range = Range { start: 0, len: new };
-        // Down to the subtree that ends where the old history ends, along the path of the old one's
-        // last entry.
+        // Descend towards the old history's last entry, until the subtree ends exactly where the
+        // old history ends.
         while range.start.saturating_add(range.len) != old {
             siblings.push(range.descend(last));
         }
@@ -379,7 +391,7 @@ impl ConsistencyPath {
         Self { siblings, base }
     }
 
-    /// Number of hashes sent.
+    /// Returns the number of hashes in the proof.
     fn hashes(&self) -> usize {
         self.siblings.len().saturating_add(usize::from(self.base.is_some()))
     }
@@ -401,7 +413,8 @@ fn numbers(bytes: &[u8]) -> Result<(u64, u64, &[u8]), HistoryDecodeError> {
     Ok((u64::from_le_bytes(*first), u64::from_le_bytes(*second), rest))
 }
 
-/// The hashes of a proof `bytes`: exactly `count`, which is all of `rest`.
+/// Reads exactly `count` hashes, which must take all of `rest`. `bytes` is the whole proof, and is
+/// used only to report its length in an error.
 fn read_hashes(bytes: &[u8], rest: &[u8], count: usize) -> Result<Vec<Hash>, HistoryDecodeError> {
     let (hashes, left) = rest.as_chunks::<32>();
     if hashes.len() != count || !left.is_empty() {
@@ -411,7 +424,7 @@ fn read_hashes(bytes: &[u8], rest: &[u8], count: usize) -> Result<Vec<Hash>, His
     Ok(hashes.to_vec())
 }
 
-fn same_question(got: (u64, u64), want: (u64, u64)) -> Result<(), HistoryError> {
+fn check_numbers(got: (u64, u64), want: (u64, u64)) -> Result<(), HistoryError> {
     if got != want {
         let ((got_first, got_size), (want_first, want_size)) = (got, want);
         return Err(HistoryError::OtherQuestion { got_first, got_size, want_first, want_size });
@@ -419,7 +432,7 @@ fn same_question(got: (u64, u64), want: (u64, u64)) -> Result<(), HistoryError> 
     Ok(())
 }
 
-fn same_hash(got: &Hash, root: &HistoryRoot) -> Result<(), HistoryError> {
+fn check_hash(got: &Hash, root: &HistoryRoot) -> Result<(), HistoryError> {
     if *got != root.hash {
         return Err(HistoryError::HashMismatch { size: root.size, got: *got, want: root.hash });
     }

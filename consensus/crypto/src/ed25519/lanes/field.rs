@@ -1,21 +1,22 @@
-//! Eight elements of the field mod p = 2²⁵⁵ − 19 side by side, one in each lane of AVX-512.
+//! Arithmetic on eight elements of the field mod p = 2²⁵⁵ − 19 at once, one in each lane of an
+//! AVX-512 vector.
 //!
-//! Products use the multiply-add of 52 bits where the processor has it ([`ifma`]), and else the
-//! multiplier of 32 bits ([`narrow`]).
+//! Products use the 52-bit multiply-add if the processor has it ([`ifma`]), and otherwise the
+//! 32-bit multiplier ([`narrow`]).
 //!
 //! An element is five limbs of 51 bits. *Invariant:* every limb of a [`Field`] is at most
-//! [`LIMB_MAX`], below 2⁵¹ + 2¹⁵; it is what [`reduce`] leaves of limbs up to [`WIDE_MAX`], below
-//! 2⁶¹. So a limb always fits the 52 bits that IFMA reads, and two of them added do not: sums and
-//! differences are reduced too.
+//! [`LIMB_MAX`], which is below 2⁵¹ + 2¹⁵. [`reduce`] restores the invariant for limbs up to
+//! [`WIDE_MAX`], which is below 2⁶¹. So a limb always fits the 52 bits that IFMA reads. The sum of
+//! two limbs may not fit, so sums and differences are reduced too.
 //!
-//! | operation | limbs in, below | before [`reduce`], below | why |
+//! | operation | input limbs are below | limbs before [`reduce`] are below | why |
 //! | --- | --- | --- | --- |
 //! | `add` | 2⁵¹ + 2¹⁵ | 2⁵² + 2¹⁶ | |
-//! | `sub` | 2⁵¹ + 2¹⁵ | 2⁵³ | 2p is added first: each of its limbs is at least 2⁵² − 38, so nothing falls below 0 |
+//! | `sub` | 2⁵¹ + 2¹⁵ | 2⁵³ | 2p is added first, and each of its limbs is at least 2⁵² − 38, so nothing falls below 0 |
 //! | `mul`, `square` | 2⁵¹ + 2¹⁵ | 2⁶⁰ | see [`ifma`] and [`narrow`] |
-//! | `canonical` | 2⁶¹ | | reduced, the value is below 2p: p is taken off once or not at all |
+//! | `canonical` | 2⁶¹ | | the reduced value is below 2p, so p is subtracted at most once |
 //!
-//! The constants below prove the table when they are compiled; tests look at the limbs themselves.
+//! Compile-time assertions below prove these bounds, and tests check the actual limbs.
 
 mod ifma;
 mod narrow;
@@ -36,7 +37,8 @@ pub(crate) fn has_ifma() -> bool {
 /// Bits of a limb.
 const BITS: u32 = 51;
 const MASK: u64 = (1 << BITS) - 1;
-/// Limbs of 2p, above every limb of an element: what a difference is lifted by.
+/// The limbs of 2p. Each is at least as large as any limb of an element, so adding 2p before a
+/// subtraction prevents underflow.
 const TWICE_P: [u64; 5] = [2 * (MASK - 18), 2 * MASK, 2 * MASK, 2 * MASK, 2 * MASK];
 
 /// The greatest limb of an element.
@@ -44,14 +46,16 @@ const LIMB_MAX: u64 = MASK + (1 << 15);
 /// The greatest limb that [`reduce`] takes.
 const WIDE_MAX: u64 = (1 << 61) - 1;
 
-/// The table of the module head. A constant that leaves 64 bits does not compile, nor does one that
-/// fails an assertion.
+/// Proves the bounds in the module's table at compile time. Compilation fails if an assertion fails
+/// or a value overflows 64 bits.
 const _: () = {
-    // `reduce`: its own factor is read whole, and it keeps the invariant.
+    // `reduce`: the carry fits the 32 bits that the multiplier reads, and the result keeps the
+    // invariant.
     let carry = WIDE_MAX >> BITS;
     let (first, other) = (MASK + 19 * carry, MASK + carry);
     assert!(carry < 1 << 32 && first <= LIMB_MAX && other <= LIMB_MAX);
-    // `add`, and `sub`, which never borrows; what it adds is 2p = 2²⁵⁶ − 38.
+    // `add` and `sub` stay within the input bound of `reduce`. `sub` never borrows, because it
+    // first adds 2p = 2²⁵⁶ − 38.
     assert!(2 * LIMB_MAX <= WIDE_MAX);
     assert!(TWICE_P[0] + 38 == 1 << 52);
     let mut k = 0;
@@ -60,7 +64,8 @@ const _: () = {
         assert!(k == 0 || TWICE_P[k] + 2 == 1 << 52);
         k += 1;
     }
-    // `canonical`: the carry out of value + 19 is 0 or 1, as the greatest limbs have the greatest.
+    // `canonical`: the carry out of value + 19 is 0 or 1. It is enough to check the greatest limbs,
+    // which give the greatest carry.
     let mut out = (first + 19) >> BITS;
     k = 1;
     while k < 5 {
@@ -70,14 +75,14 @@ const _: () = {
     assert!(out == 1);
 };
 
-/// One element, as constants and memory hold it.
+/// A single element, in the form that is used for constants and in memory.
 pub(super) type Limbs = [u64; 5];
 
 /// Eight elements.
 #[derive(Clone, Copy)]
 pub(super) struct Field([__m512i; 5]);
 
-/// Eight words, `words[i]` in lane i.
+/// Loads eight words into a vector, with `words[i]` in lane i.
 #[inline]
 #[target_feature(enable = "avx512f")]
 #[allow(unsafe_code, reason = "the intrinsic takes a raw pointer")]
@@ -86,7 +91,7 @@ pub(super) fn load(words: &[u64; 8]) -> __m512i {
     unsafe { _mm512_loadu_si512(words.as_ptr().cast()) }
 }
 
-/// The way back.
+/// Stores a vector as eight words, with lane i in `words[i]`.
 #[inline]
 #[target_feature(enable = "avx512f")]
 #[allow(unsafe_code, reason = "the intrinsic takes a raw pointer")]
@@ -95,14 +100,14 @@ pub(super) fn store(words: &mut [u64; 8], lanes: __m512i) {
     unsafe { _mm512_storeu_si512(words.as_mut_ptr().cast(), lanes) }
 }
 
-/// The same word in every lane.
+/// Puts `word` into every lane.
 #[inline]
 #[target_feature(enable = "avx512f")]
 fn splat(word: u64) -> __m512i {
     _mm512_set1_epi64(word.cast_signed())
 }
 
-/// Looks at a bound in tests and debug builds.
+/// Asserts that no limb exceeds `most`. Only tests and debug builds check this.
 #[inline]
 #[target_feature(enable = "avx512f")]
 fn assert_at_most(limbs: &[__m512i; 5], most: u64) {
@@ -120,7 +125,8 @@ fn add_19_times(sum: __m512i, small: __m512i) -> __m512i {
     _mm512_add_epi64(sum, _mm512_mul_epu32(small, splat(19)))
 }
 
-/// Carries once, all limbs at the same time; 2²⁵⁵ comes back as 19. `limbs`: up to [`WIDE_MAX`].
+/// Carries each limb's excess into the next limb, for all limbs in parallel. The top carry wraps
+/// around times 19, since 2²⁵⁵ = 19 mod p. Each of `limbs` must be at most [`WIDE_MAX`].
 #[inline]
 #[target_feature(enable = "avx512f")]
 fn reduce(limbs: [__m512i; 5]) -> Field {
@@ -141,7 +147,7 @@ fn reduce(limbs: [__m512i; 5]) -> Field {
 }
 
 impl Field {
-    /// The same element in every lane; its limbs up to [`LIMB_MAX`].
+    /// Puts one element into every lane. Its limbs must be at most [`LIMB_MAX`].
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn splat(limbs: &Limbs) -> Field {
@@ -154,7 +160,7 @@ impl Field {
         ])
     }
 
-    /// Eight vectors of one limb each, as [`Field::limbs`] gave them.
+    /// Rebuilds eight elements from the limb vectors that [`Field::limbs`] returned.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn from_limbs(limbs: [__m512i; 5]) -> Field {
@@ -162,14 +168,14 @@ impl Field {
         Field(limbs)
     }
 
-    /// The limbs, for memory.
+    /// Returns the five limb vectors, so that they can be stored.
     #[inline]
     pub(super) fn limbs(&self) -> [__m512i; 5] {
         self.0
     }
 
-    /// Eight integers below 2²⁵⁵ (bit 255 is dropped), little endian, `bytes[i]` into lane i. Limbs
-    /// below 2⁵¹, the value not below p where the bytes are not.
+    /// Reads eight little-endian integers, `bytes[i]` into lane i, ignoring bit 255. The limbs are
+    /// below 2⁵¹, but the values are not reduced mod p.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn from_bytes(bytes: &[[u8; 32]; 8]) -> Field {
@@ -230,7 +236,7 @@ impl Field {
         self.square_times(1)
     }
 
-    /// Squared `times` times. The element stays in registers meanwhile.
+    /// Squares the elements `times` times, keeping them in registers throughout.
     #[inline]
     #[target_feature(enable = "avx512f")]
     #[allow(unsafe_code, reason = "a function compiled for IFMA may only run where that exists")]
@@ -244,7 +250,7 @@ impl Field {
         }
     }
 
-    /// Where `mask` has a bit, `other`.
+    /// Takes `other` in the lanes whose bit is set in `mask`, and `self` in the rest.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn select(&self, other: &Field, mask: __mmask8) -> Field {
@@ -255,18 +261,18 @@ impl Field {
         Field(limbs)
     }
 
-    /// The one representative below p.
+    /// Returns the limbs of the unique representative below p.
     #[inline]
     #[target_feature(enable = "avx512f")]
     fn canonical(&self) -> [__m512i; 5] {
         let mut limbs = reduce(self.0).0;
-        // q: how many times p fits, the carry out of value + 19. At most 1, since the value is
-        // below 2p.
+        // Compute q = ⌊value / p⌋ as the carry out of value + 19. It is at most 1, since the value
+        // is below 2p.
         let mut carry = splat(19);
         for limb in limbs {
             carry = _mm512_srli_epi64::<BITS>(_mm512_add_epi64(limb, carry));
         }
-        // value − q·p = value + 19·q − q·2²⁵⁵: the last carry falls away.
+        // value − q·p = value + 19·q − q·2²⁵⁵, so add 19·q and drop the last carry.
         carry = add_19_times(_mm512_setzero_si512(), carry);
         for limb in &mut limbs {
             let sum = _mm512_add_epi64(*limb, carry);
@@ -276,7 +282,7 @@ impl Field {
         limbs
     }
 
-    /// In which lanes the element is zero.
+    /// Returns the mask of the lanes whose element is zero.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn is_zero(&self) -> __mmask8 {
@@ -288,7 +294,7 @@ impl Field {
         _mm512_cmpeq_epi64_mask(any, _mm512_setzero_si512())
     }
 
-    /// In which lanes the element is odd: "negative" in RFC 8032.
+    /// Returns the mask of the lanes whose element is odd, which RFC 8032 calls "negative".
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn is_odd(&self) -> __mmask8 {
@@ -296,8 +302,8 @@ impl Field {
     }
 }
 
-/// x^((p − 5)/8) = x^(2²⁵² − 3), by way of x^(2ⁿ − 1) for n = 2, 4, 5, 10, 20, 40, 50, 100,
-/// 200, 250.
+/// Computes x^((p − 5)/8) = x^(2²⁵² − 3), the power that a square root needs. The intermediate
+/// results are x^(2ⁿ − 1) for n = 2, 4, 5, 10, 20, 40, 50, 100, 200, 250.
 #[inline]
 #[target_feature(enable = "avx512f")]
 pub(super) fn pow_p58(x: &Field) -> Field {

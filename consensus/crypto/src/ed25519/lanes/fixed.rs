@@ -1,19 +1,23 @@
-//! One signature under a key that is used again and again, eight digits at a time.
+//! Verifies a single signature under a frequently used key, processing eight digits of a scalar at
+//! a time.
 //!
-//! A [`Table`] has 0 to 8 times 16ⁱ·P for each of a scalar's 64 signed digits. So a multiple of P
-//! is a sum of 64 of its points, without any doubling, and each lane adds up eight of them.
+//! A scalar is written as 64 signed digits in base 16. For each digit position i, the [`Table`] of
+//! a point P holds 0 to 8 times 16ⁱ·P. So any multiple of P is a sum of 64 table entries, without
+//! any doubling, and each of the eight AVX-512 lanes adds up eight of them.
 
 use super::point::{Affine, Extended, Stored};
 use super::sum::{NEUTRAL_ENCODING, add_lanes, bucket_indices, decompress_all};
 
-/// Points of a table for eight digits: 0 to 8 times that of each.
+/// The number of table entries for a group of eight digits: the nine multiples 0 to 8 for each
+/// digit.
 const GROUP_POINTS: usize = 9 * 8;
 
-/// Multiples of a point, 72 KiB. m·16^(8·g + lane)·P has the index 72·g + 8·m + lane.
+/// The precomputed multiples of a point P, which take 72 KiB. The multiple m·16^(8·g + lane)·P is
+/// at index 72·g + 8·m + lane.
 pub(in super::super) struct Table(Vec<Stored>);
 
-/// The table whose encodings `multiple(i, m)` gives: that of m·16ⁱ·P, for i < 64 and m ≤ 8. `None`
-/// if one is no point.
+/// Builds the table of a point P. `multiple(i, m)` must return the encoding of m·16ⁱ·P, for i < 64
+/// and m ≤ 8. Returns `None` if an encoding is not a curve point.
 #[target_feature(enable = "avx512f")]
 pub(super) fn table(multiple: impl Fn(usize, usize) -> [u8; 32]) -> Option<Table> {
     let at =
@@ -21,8 +25,8 @@ pub(super) fn table(multiple: impl Fn(usize, usize) -> [u8; 32]) -> Option<Table
     decompress_all(&(0..8 * GROUP_POINTS).map(at).collect::<Vec<_>>()).map(Table)
 }
 
-/// Whether 8·(Σ coefficient·P − R) is the neutral point. Coefficients have the bias of 4 bits.
-/// `false` too if `r` is no point.
+/// Whether `r` encodes a point R and 8·(Σ coefficient·P − R) is the neutral point. The caller must
+/// have added 0x88…8 to each coefficient, because a digit d is read as the signed digit d − 8.
 #[target_feature(enable = "avx512f")]
 pub(super) fn is_small(terms: [(&Table, [u64; 4]); 2], r: &[u8; 32]) -> bool {
     let mut encodings = [NEUTRAL_ENCODING; 8];

@@ -1,8 +1,8 @@
-//! Eight curve points side by side: decompression and the additions that a sum of multiples takes.
+//! Decompression and addition of eight curve points at once, one in each lane of an AVX-512 vector.
 //!
-//! The formulas are those of Hisil, Wong, Carter and Dawson for −x² + y² = 1 + d·x²·y² with a = −1
-//! a square and d none: they hold for **every** pair of points on the curve, equal, opposite,
-//! neutral or of small order, so nothing here asks which case it is.
+//! The formulas are those of Hisil, Wong, Carter and Dawson for the curve −x² + y² = 1 + d·x²·y².
+//! Because a = −1 is a square and d is not, they hold for **every** pair of points, whether equal,
+//! opposite, neutral or of small order. So the code has no special cases.
 
 use super::field::{Field, Limbs, load, pow_p58, store};
 use core::arch::x86_64::{
@@ -20,11 +20,11 @@ const ROOT_OF_MINUS_ONE: Limbs =
 const ZERO: Limbs = [0; 5];
 const ONE: Limbs = [1, 0, 0, 0, 0];
 
-/// One point in memory, ready to be added: y + x, y − x and 2·d·x·y, five limbs each; the last word
-/// is unused.
+/// One point in memory, in the form that additions need: y + x, y − x and 2·d·x·y, with five limbs
+/// each. The last word is unused.
 pub(super) type Stored = [u64; 16];
-/// One point in memory as a bucket holds it: X, Y, Z, T, five limbs each; the last four words are
-/// unused.
+/// One point in memory, in extended coordinates X, Y, Z and T, with five limbs each. The last four
+/// words are unused. Pippenger's method accumulates its partial sums in such *buckets*.
 pub(super) type Bucket = [[u64; 8]; 3];
 
 /// The neutral point as a bucket.
@@ -35,7 +35,7 @@ pub(super) const NEUTRAL: Bucket = {
     bucket
 };
 
-/// Affine points, as [`Stored`].
+/// Eight affine points, with the same three values as [`Stored`].
 #[derive(Clone, Copy)]
 pub(super) struct Affine {
     plus: Field,
@@ -43,7 +43,7 @@ pub(super) struct Affine {
     product: Field,
 }
 
-/// Extended coordinates: x = X/Z, y = Y/Z, x·y = T/Z.
+/// Eight points in extended coordinates, where x = X/Z, y = Y/Z and x·y = T/Z.
 #[derive(Clone, Copy)]
 pub(super) struct Extended {
     x: Field,
@@ -52,7 +52,7 @@ pub(super) struct Extended {
     t: Field,
 }
 
-/// Rows to columns, and columns to rows: word j of row i is word i of row j.
+/// Transposes an 8 × 8 matrix of words: word j of row i becomes word i of row j.
 #[inline]
 #[target_feature(enable = "avx512f")]
 fn transpose(rows: [__m512i; 8]) -> [__m512i; 8] {
@@ -77,12 +77,12 @@ fn transpose(rows: [__m512i; 8]) -> [__m512i; 8] {
     columns
 }
 
-/// Decompresses eight points as ZIP-215 says: y is taken mod p, and the sign bit counts for nothing
-/// where x = 0. Returns them and in which lanes the bytes are a point; in the others the answer
-/// means nothing.
+/// Decompresses eight points by the rules of ZIP-215: y is taken mod p, and the sign bit is ignored
+/// if x = 0. Returns the points, and the mask of the lanes whose bytes encode a curve point. The
+/// other lanes hold meaningless values.
 ///
-/// Cost: the square root, 254 squarings in a row. They keep the multiplier busy: two roots at once
-/// are no faster.
+/// The cost is that of the square root, 254 squarings in a row. They saturate the multiplier, so
+/// interleaving two roots is no faster.
 #[inline]
 #[target_feature(enable = "avx512f")]
 pub(super) fn decompress(bytes: &[[u8; 32]; 8]) -> (Affine, __mmask8) {
@@ -110,7 +110,7 @@ pub(super) fn decompress(bytes: &[[u8; 32]; 8]) -> (Affine, __mmask8) {
 }
 
 impl Affine {
-    /// The same point in every lane.
+    /// Puts `point` into every lane.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn splat(point: &Stored) -> Affine {
@@ -123,7 +123,7 @@ impl Affine {
         }
     }
 
-    /// The points `points[at[i]]`, one a lane.
+    /// Loads `points[at[i]]` into lane i.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn gather(points: &[Stored], at: &[usize; 8]) -> Affine {
@@ -142,7 +142,7 @@ impl Affine {
         }
     }
 
-    /// One point for each lane's index in memory.
+    /// Converts the eight points to their form in memory, in lane order.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn store(&self) -> [Stored; 8] {
@@ -170,7 +170,7 @@ impl Extended {
         Extended { x: zero, y: one, z: one, t: zero }
     }
 
-    /// The points in `buckets[at[i]]`, one a lane.
+    /// Loads `buckets[at[i]]` into lane i.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn gather(buckets: &[Bucket], at: &[usize; 8]) -> Extended {
@@ -191,7 +191,7 @@ impl Extended {
         }
     }
 
-    /// The way back.
+    /// Stores the point of lane i in `buckets[at[i]]`.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn scatter(&self, buckets: &mut [Bucket], at: &[usize; 8]) {
@@ -210,7 +210,8 @@ impl Extended {
         }
     }
 
-    /// Adds `point`, or takes it off in the lanes of `negative`. Cost: 7 multiplications.
+    /// Adds `point`, or subtracts it in the lanes whose bit is set in `negative`. Costs 7
+    /// multiplications.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn add_affine(&self, point: &Affine, negative: __mmask8) -> Extended {
@@ -228,7 +229,7 @@ impl Extended {
         )
     }
 
-    /// Cost: 9 multiplications.
+    /// Adds `other`, lane by lane. Costs 9 multiplications.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn add(&self, other: &Extended) -> Extended {
@@ -240,8 +241,8 @@ impl Extended {
         Extended::from_efgh(&b.sub(&a), &d.sub(&c), &d.add(&c), &b.add(&a))
     }
 
-    /// 2^`times` times the point. Cost: 3 multiplications and 4 squarings each, and one
-    /// multiplication more.
+    /// Doubles the points `times` times. Each doubling costs 3 multiplications and 4 squarings, and
+    /// the last one needs one more multiplication.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn double(&self, times: usize) -> Extended {
@@ -252,7 +253,7 @@ impl Extended {
             let e = h.sub(&point.x.add(&point.y).square());
             let g = a.sub(&b);
             let f = c.add(&c).add(&g);
-            // Doubling does not read T.
+            // Doubling does not read T, so only the last round computes it.
             let t = if left == 0 { e.mul(&h) } else { point.t };
             point = Extended { x: e.mul(&f), y: g.mul(&h), z: f.mul(&g), t };
         }
@@ -265,11 +266,12 @@ impl Extended {
         Extended { x: e.mul(f), y: g.mul(h), z: f.mul(g), t: e.mul(h) }
     }
 
-    /// In which lanes the point is the neutral one: x = 0 and y = 1, so X = 0 and Y = Z.
+    /// Returns the mask of the lanes that hold the neutral point. It has x = 0 and y = 1, so X = 0
+    /// and Y = Z.
     ///
-    /// Z = 0 is no point, and no sum of points leads to it. Four zeros would stay zeros through
-    /// every formula above and pass here in the end, so they are refused: arithmetic gone wrong is
-    /// to say no.
+    /// Z = 0 is refused as a safeguard, although no sum of valid points produces it. If a bug ever
+    /// produced four zeros, every formula above would preserve them, and they would pass the other
+    /// two tests. Faulty arithmetic must reject a signature rather than accept it.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn is_neutral(&self) -> __mmask8 {

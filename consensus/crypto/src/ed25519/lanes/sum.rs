@@ -1,29 +1,33 @@
-//! Whether a sum of multiples of curve points is of small order: Pippenger's bucket method, eight
-//! windows at a time.
+//! Checks whether a sum of multiples of curve points has small order, by Pippenger's bucket method
+//! with eight windows at a time.
 //!
-//! A coefficient is cut into digits of `WIDTH` bits. The eight lanes take eight neighbouring digits
-//! (a *group*) of the same point, each lane with buckets of its own: 6 additions for a signature of
-//! two points at 8 bits, where points side by side would take 11. Digits are signed, d −
-//! 2^(WIDTH−1) for a digit d of the coefficient plus [`bias`]: that halves the buckets and nothing
-//! has to be carried. Digit 0 has a bucket too, which nobody reads.
+//! Each coefficient is cut into digits of `WIDTH` bits, and eight neighbouring digits form a
+//! *group*. The eight AVX-512 lanes work on the same point, each with one digit of the group, and
+//! each lane has its own buckets. With 8-bit digits, the two points of a signature then need 6
+//! vector additions. Giving each lane another point would need 11.
+//!
+//! Digits are signed, which halves the number of buckets. The caller adds [`bias`] to the
+//! coefficient. A digit d of the result is then read as d − 2^(WIDTH−1), which undoes the bias
+//! without any carries between digits. The digit 0 has a bucket too, which is never read.
 
 use super::point::{Affine, Bucket, Extended, NEUTRAL, Stored, decompress};
 
-/// A point's encoding, and what stands before it: a coefficient plus [`bias`], little endian.
+/// One term of a sum: a point's encoding, and its coefficient plus [`bias`] in little-endian words.
 pub(in super::super) type Term<const WORDS: usize> = ([u8; 32], [u64; WORDS]);
 
-/// A one in the highest bit of every digit: 2^(WIDTH−1)·Σ 2^(WIDTH·i), repeated in every word.
+/// Returns the bias that is added to each word of a coefficient. It has a one in the highest bit of
+/// every digit: 2^(width−1)·Σ 2^(width·i).
 pub(in super::super) const fn bias(width: u32) -> u64 {
     // 0x88…8 for 4 bits, 0x80…80 for 8.
     (u64::MAX / ((1 << width) - 1)) << (width - 1)
 }
 
-/// All points, in order; `None` if any of the encodings is none.
+/// Decompresses all points, in order. Returns `None` if any encoding is not a curve point.
 #[target_feature(enable = "avx512f")]
 pub(super) fn decompress_all(encodings: &[[u8; 32]]) -> Option<Vec<Stored>> {
     let mut points = Vec::with_capacity(encodings.len());
     for group in encodings.chunks(8) {
-        // The neutral point fills the last group.
+        // Pad the last group with the neutral point.
         let mut bytes = [NEUTRAL_ENCODING; 8];
         bytes[..group.len()].copy_from_slice(group);
         let (affine, valid) = decompress(&bytes);
@@ -41,8 +45,8 @@ pub(super) const NEUTRAL_ENCODING: [u8; 32] = {
     bytes
 };
 
-/// The indices of a point in the buckets of the eight lanes, and in which lanes the digit is
-/// negative. `digits`: eight of them, in the low bits.
+/// Reads eight digits from the low bits of `digits`. Returns the bucket index for each lane, and
+/// the mask of the lanes whose digit is negative.
 #[inline]
 pub(super) fn bucket_indices<const WIDTH: u32>(digits: u64) -> ([usize; 8], u8) {
     let half = 1i64 << (WIDTH - 1);
@@ -56,6 +60,8 @@ pub(super) fn bucket_indices<const WIDTH: u32>(digits: u64) -> ([usize; 8], u8) 
     (at, negative)
 }
 
+/// Adds each point to the eight buckets that the digits of its coefficient in `group` select.
+/// Coefficients that are too short to have this group are skipped.
 #[target_feature(enable = "avx512f")]
 fn add_terms<const WIDTH: u32, const WORDS: usize>(
     buckets: &mut [Bucket],
@@ -76,7 +82,7 @@ fn add_terms<const WIDTH: u32, const WORDS: usize>(
     }
 }
 
-/// Σ i·bucketᵢ in each lane, by a sum of running sums.
+/// Computes Σ i·bucketᵢ in each lane, as a sum of running sums.
 #[target_feature(enable = "avx512f")]
 fn add_buckets(buckets: &[Bucket]) -> Extended {
     let (mut running, mut total) = (Extended::neutral(), Extended::neutral());
@@ -91,7 +97,8 @@ fn add_buckets(buckets: &[Bucket]) -> Extended {
     total
 }
 
-/// Whether 8·(Σ long + Σ short) is the neutral point. `false` too if bytes are no point.
+/// Whether 8 times the sum of all `long` and `short` terms is the neutral point. Returns `false` if
+/// an encoding is not a curve point.
 #[target_feature(enable = "avx512f")]
 pub(in super::super) fn is_small<const WIDTH: u32>(long: &[Term<4>], short: &[Term<2>]) -> bool {
     let encodings: Vec<[u8; 32]> =
@@ -111,10 +118,10 @@ pub(in super::super) fn is_small<const WIDTH: u32>(long: &[Term<4>], short: &[Te
     add_lanes(sum, WIDTH as usize).double(3).is_neutral() & 1 == 1
 }
 
-/// Σ 2^(width·i)·lane i, in lane 0.
+/// Combines the eight lanes into Σ 2^(width·i)·(lane i). The result is in lane 0.
 #[target_feature(enable = "avx512f")]
 pub(super) fn add_lanes(mut sum: Extended, width: usize) -> Extended {
-    // Fold lanes 4 to 7 onto 0 to 3, and so on.
+    // Fold lanes 4 to 7 onto lanes 0 to 3, then 2 and 3 onto 0 and 1, and then 1 onto 0.
     for step in [4usize, 2, 1] {
         let mut lanes = [NEUTRAL; 8];
         sum.scatter(&mut lanes, &[0, 1, 2, 3, 4, 5, 6, 7]);

@@ -1,26 +1,29 @@
-//! The keys that separate the children of a branch, laid out for searching.
+//! The *bounds* of a B+ tree branch, which are the keys that separate its children, laid out for
+//! fast searching.
 //!
-//! Keys begin with an address, so neighbours share long prefixes, and each lies in an allocation of
-//! its own. A search compares the prefix that all bounds share once, and then eight more bytes of
-//! each as a number. Only ties read the keys themselves. Graefe calls this "poor man's normalized
-//! keys" (Modern B-Tree Techniques, 2011).
+//! Comparing whole keys would be slow for two reasons. Keys begin with an address, so neighbours
+//! share long prefixes. And each key is a separate allocation.
+//!
+//! So a search compares the prefix that all bounds share only once, and then compares the next
+//! eight bytes of each bound as a number. It reads the keys themselves only to break ties. Graefe
+//! calls this "poor man's normalized keys" (Modern B-Tree Techniques, 2011).
 
 use super::page::common;
 use std::cmp::Ordering;
 use std::ops::Deref;
 use std::sync::Arc;
 
-/// Ascending keys.
+/// The separator keys of a branch, in ascending order.
 pub(super) struct Bounds {
     keys: Box<[Arc<[u8]>]>,
     /// The length of the prefix that all keys share.
     shared: usize,
-    /// The [`head`] of each key behind that prefix.
+    /// The [`head`] of each key after the shared prefix.
     heads: Box<[u64]>,
 }
 
-/// The first eight bytes, padded with zeros. Of two strings, the one with the smaller head is the
-/// smaller.
+/// Returns the first eight bytes as a big-endian number, padded with zeros. If the head of `a` is
+/// less than the head of `b`, then `a` sorts before `b`.
 fn head(bytes: &[u8]) -> u64 {
     let padded = || std::array::from_fn(|index| bytes.get(index).copied().unwrap_or(0));
     u64::from_be_bytes(bytes.first_chunk().copied().unwrap_or_else(padded))
@@ -42,7 +45,8 @@ impl Bounds {
             Ordering::Greater => self.keys.len(),
             Ordering::Equal => {
                 let own = head(rest);
-                // Counting has no branches that the processor could mispredict.
+                // Count instead of searching, because counting has no branches that the CPU could
+                // mispredict.
                 let less = self.heads.iter().filter(|head| **head < own).count();
                 let up_to = self.heads.iter().filter(|head| **head <= own).count();
                 less + self.keys[less..up_to].partition_point(|bound| **bound <= *key)

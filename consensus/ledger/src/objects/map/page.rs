@@ -12,19 +12,21 @@ use std::sync::Arc;
 
 const HEAD_BYTES: usize = 9;
 
-/// Longer values have their own allocation, which copies of the page share.
+/// The longest value that is stored inline, in bytes. A longer one has its own allocation, which
+/// copies of the page share.
 const SHORT_MAX: u8 = 64;
 const LONG: u8 = u8::MAX;
 
-/// Rows in the order of their keys. A page changes only while no copy of the map shares it.
+/// A sequence of rows in the order of their keys. A page is modified in place only if no other copy
+/// of the map shares it.
 #[derive(Clone, Default)]
 pub(super) struct Page {
     bytes: Box<[u8]>,
-    /// In the order of their rows.
+    /// The long values, in the order of their rows.
     long: Box<[Arc<[u8]>]>,
 }
 
-/// A row's value, where it is stored.
+/// A reference to a row's value, which is either inline or in its own allocation.
 #[derive(Clone, Copy)]
 pub(super) enum Value<'a> {
     Short(&'a [u8]),
@@ -51,12 +53,13 @@ pub(super) struct Row<'a> {
 }
 
 impl Row<'_> {
-    /// Its key, given any key from that of the row before up to its own.
+    /// Returns this row's full key. The prefix that the row omits is taken from `before`, which may
+    /// be the previous row's key, this row's key, or any key in between.
     fn key(&self, before: &[u8]) -> Vec<u8> {
         [&before[..self.shared], self.suffix].concat()
     }
 
-    /// The same in place.
+    /// Turns `key` from the previous row's key into this row's key, in place.
     pub(super) fn advance(&self, key: &mut Vec<u8>) {
         key.truncate(self.shared);
         key.extend_from_slice(self.suffix);
@@ -92,17 +95,17 @@ impl<'a> Iterator for Rows<'a> {
     }
 }
 
-/// Where a key is in a page, or would be.
+/// The position at which a key is in a page, or would be inserted.
 pub(super) struct Place<'a> {
     /// The rows with this key or a greater one.
     pub(super) rows: Rows<'a>,
     pub(super) value: Option<Value<'a>>,
-    /// Bytes that the key shares with the row before these.
+    /// The length of the prefix that the key shares with the row just before `rows`.
     shared: usize,
 }
 
 impl Page {
-    /// A measure of the work of copying it, in bytes.
+    /// Estimates the work of copying the page, in bytes.
     pub(super) fn weight(&self) -> usize {
         self.rows().weight()
     }
@@ -111,9 +114,10 @@ impl Page {
         let (mut next, mut shared) = (self.rows(), 0);
         loop {
             let rows = next.clone();
-            // The row before is less than the key, and differs from it at byte `shared`. So a row
-            // that departs from that row earlier is greater than the key, and one that departs
-            // later is still less.
+            // At this point the previous row is less than `key`, and their first `shared` bytes are
+            // equal. If the next row has more bytes than that in common with the previous row, it
+            // is also less than `key`. If it has fewer, it is greater. Only if it has exactly as
+            // many must its bytes be compared.
             let row = match next.next() {
                 Some(row) if row.shared > shared => continue,
                 Some(row) if row.shared == shared => row,
@@ -128,14 +132,16 @@ impl Page {
         }
     }
 
-    /// Its keys and values from the last to the first, or only those before a key.
+    /// Returns the page's rows in descending order. If `end` is given, only rows with smaller keys
+    /// are returned.
     pub(super) fn backwards<'a>(
         &'a self,
         end: Option<&[u8]>,
     ) -> impl Iterator<Item = (Vec<u8>, &'a [u8])> + use<'a> {
         let front = end.map_or_else(|| self.rows(), |key| self.before(&self.seek(key).rows));
-        // Keys can only be decoded forwards. So keep what each row cuts from the key before it, and
-        // put that back on the way down.
+        // Keys can only be decoded forwards, because each depends on the previous key. So first
+        // walk forwards, and save the tail of each key that the next row replaces. Then walk
+        // backwards and put these tails back.
         let (mut key, mut cut, mut steps) =
             (Vec::new(), Vec::new(), Vec::with_capacity(front.bytes.len() / HEAD_BYTES));
         for row in front {
@@ -162,7 +168,8 @@ impl Page {
         let place = page.seek(key);
         let was_there = place.value.inspect(|old| on_old(old.bytes())).is_some();
         match (place.value, value) {
-            // Counters keep their length, and most calls change several.
+            // Overwrite a value of the same length in place. This is common, because most calls
+            // change several counters, which have a fixed length.
             (Some(Value::Short(old)), Some(Value::Short(new))) if old.len() == new.len() => {
                 let mut later = place.rows;
                 later.next();
@@ -174,14 +181,16 @@ impl Page {
         was_there
     }
 
-    /// The page with a row set or removed. `place` is that of its key.
+    /// Returns a copy of the page with a row set or removed. `place` must be the result of seeking
+    /// `key`.
     fn with(&self, place: Place<'_>, key: &[u8], value: Option<Value<'_>>) -> Page {
         let Place { mut rows, value: old, shared } = place;
         let front = self.before(&rows);
         if old.is_some() {
             rows.next();
         }
-        // A row that gets another predecessor is encoded again.
+        // An insertion or removal gives the following row a new predecessor, so that row's key must
+        // be encoded again.
         let next = if old.is_some() == value.is_some() { None } else { rows.next() };
         let next = next.map(|row| (row.key(key), row.value));
         let middle =
@@ -189,8 +198,9 @@ impl Page {
         Page::join(&front, &key[..shared], middle.into_iter().flatten(), &rows)
     }
 
-    /// Its halves, and the shortest key that is above the first and not above the second. `None` if
-    /// it has fewer than two rows.
+    /// Splits the page into two halves. Also returns the shortest key that is greater than all keys
+    /// of the first half and not greater than any of the second. Returns `None` if the page has
+    /// fewer than two rows.
     pub(super) fn split(&self) -> Option<(Page, Arc<[u8]>, Page)> {
         let (mut rows, none) = (self.rows(), Rows::default());
         let mut key = rows.next()?.key(&[]);
@@ -208,7 +218,7 @@ impl Page {
         }
     }
 
-    /// Its rows followed by those of `right`.
+    /// Returns a page with this page's rows followed by those of `right`.
     pub(super) fn merged(&self, right: &Page) -> Page {
         let (mut last, mut rows) = (Vec::new(), right.rows());
         self.rows().for_each(|row| row.advance(&mut last));
@@ -220,7 +230,7 @@ impl Page {
         Rows { bytes: &self.bytes, long: &self.long }
     }
 
-    /// The rows before its last ones.
+    /// Returns the rows that precede `last`, which must be a suffix of this page's rows.
     fn before(&self, last: &Rows<'_>) -> Rows<'_> {
         let Page { bytes, long } = self;
         Rows {
@@ -229,8 +239,9 @@ impl Page {
         }
     }
 
-    /// Encodes rows between others. `before`: the last key of `front`, at least as far as the next
-    /// key shares it.
+    /// Builds a page from the encoded rows `front`, the new rows `middle` and the encoded rows
+    /// `back`. `before` is the last key of `front`, or at least the prefix of it that the next key
+    /// shares.
     fn join<'a>(
         front: &Rows<'_>,
         mut before: &'a [u8],

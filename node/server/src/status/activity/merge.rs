@@ -1,5 +1,5 @@
-//! Adds up what several replicas report. A faulty one can report false figures, but cannot make the
-//! sum long.
+//! Merges the activity reports of several replicas. A faulty replica can report false figures, but
+//! cannot inflate the size of the result.
 
 use smt_api::schema::{Activity, ActivityStep, LISTED_MAX, STEP_MS};
 use smt_api::wire::Decimal;
@@ -8,14 +8,14 @@ use smt_types::clock::MAX_DRIFT_US;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Longest row of a list in JSON. Honest ones have half of that at most.
+/// The maximum JSON length of one row of a list, in bytes. Honest rows are at most half as long.
 const ROW_BYTES_MAX: usize = 4 << 10;
 
-/// The series and the lists of all parts together.
+/// Adds up the time series of all `parts`, and keeps the top rows of their combined lists.
 pub(crate) fn merge(parts: Vec<Activity>, now_us: u64) -> Activity {
     let mut all = Activity { time_us: Decimal(now_us), step_ms: STEP_MS, ..Activity::default() };
     let mut steps: BTreeMap<u64, ActivityStep> = BTreeMap::new();
-    // A row from the future would stay at the top.
+    // Drop rows with timestamps in the future, which would otherwise stay at the top of their list.
     let latest_us = now_us.saturating_add(MAX_DRIFT_US);
     for part in parts {
         part.series.iter().for_each(|step| add(steps.entry(step.time_us.0).or_default(), step));

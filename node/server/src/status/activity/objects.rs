@@ -11,12 +11,14 @@ use smt_types::address::Hrp;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-/// Longest name in a list, in characters. Strangers choose names.
+/// The maximum length of a name in a list, in characters. Names are chosen by untrusted users, so
+/// longer ones are truncated.
 const NAME_MAX: usize = 64;
 
 pub(crate) fn list(node: &Node, live: &LiveObjects, now_us: u64) -> Activity {
     let (newest, hrp) = (node.handle.events.recent.operations().newest(), node.view.hrp());
-    // The others are not stored yet, so a client could not look them up.
+    // Leave out operations beyond the live state. They are not stored yet, so a client could not
+    // look them up.
     let stored = newest.iter().filter(|ran| ran.ordinal <= live.last_ordinal());
     let objects = busiest(node, live, now_us).into_iter().filter_map(|(object, count)| {
         let instance = live.instance(&object);
@@ -35,7 +37,8 @@ pub(crate) fn list(node: &Node, live: &LiveObjects, now_us: u64) -> Activity {
     }
 }
 
-/// Objects with the number of their operations, and enough idle ones to fill a list.
+/// Returns the objects with the number of their recent operations, busiest first. Idle objects are
+/// added, so that the list is filled even in a quiet shard.
 fn busiest(node: &Node, live: &LiveObjects, now_us: u64) -> Vec<(Address, u64)> {
     let (steps, shard) =
         (node.handle.events.recent.operations().steps(now_us), node.handle.node().shard);

@@ -1,10 +1,15 @@
-//! Sends the answers of a [`Group`] when they all belong to one state.
+//! Sends the answers of a [`Group`] so that they all belong to the same state.
 //!
-//! Watches run at their own pace, because other clients share them. When one has a new answer, the
-//! group waits for those whose keys have changed too. Usually all their answers then hold in one
-//! state. If the object changes faster than its getters run, they may never do so. The group then
-//! runs the getters itself, on one state and at its client's expense. So no watch ever waits for a
-//! group.
+//! A *group* is one connection's subscriptions to one object, and each subscription is a *member*.
+//! A member gets its answers from a *watch*, which reruns one getter for all its subscribers. A
+//! state is identified by the *ordinal* of its last operation.
+//!
+//! Other clients share the watches, so a watch never waits for a group, and runs at its own pace.
+//! When one watch has a new answer, the group waits for those other watches whose keys have changed
+//! too. Usually all their answers are then valid in one state.
+//!
+//! If the object changes faster than its getters run, the watches may never agree on a state. The
+//! group then runs the getters itself, on one state and at its client's expense.
 
 use super::{Answers, is_same, next_version};
 use crate::forwarder::Request;
@@ -21,24 +26,27 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
-/// After this time a group begins anew, so that it keeps no old state in memory and outlasts a
-/// false ordinal.
+/// The time after which a group abandons an attempt and starts over. That keeps it from holding old
+/// answers in memory, and from waiting forever for a false ordinal reported by a faulty replica.
 const PATIENCE: Duration = Duration::from_secs(5);
 
 /// Pause after a group has failed to run its getters.
 const RETRY: Duration = Duration::from_millis(250);
 
 impl Answers {
-    /// Runs in the context of the group's client, until the future is dropped.
+    /// Sends the group's answers whenever a member has news, until the future is dropped. It must
+    /// run in the context of the group's client, which pays for the work.
     pub(super) async fn serve_group(&self, group: &Group) {
         let mut after = 0;
         loop {
             group.news.notified().await;
-            // A member without a first answer shows nothing, so the others need not wait for it.
+            // Skip members that have no first answer yet. Their client displays nothing for them,
+            // so the others need not wait.
             let with_run =
                 |member: &Arc<Member>| Some((member.clone(), lock(&member.state).run.clone()?));
             let runs: Vec<_> = lock(&group.members).iter().filter_map(with_run).collect();
-            // A lone member only passes on an answer that its watch has paid for.
+            // A group with a single member is not charged, because it only passes on an answer for
+            // which its watch has already paid.
             let payer = if runs.len() > 1 { context::payer() } else { Default::default() };
             match timeout(PATIENCE, payer.meter(Box::pin(self.send_together(group, runs, after))))
                 .await
@@ -49,8 +57,8 @@ impl Answers {
         }
     }
 
-    /// Sends the answers of one state that is not older than the ordinal `after`, and returns its
-    /// ordinal. `None` asks for another try.
+    /// Sends the members' answers in one common state, which is not older than the ordinal `after`.
+    /// Returns that state's ordinal, or `None` if the caller should try again.
     async fn send_together(
         &self,
         group: &Group,
@@ -69,8 +77,9 @@ impl Answers {
             }
         }
         let (ordinal, mut own) = self.agree(&runs, newest(&runs)).await?;
-        // A watch may never see the state that the group has read, and so would not report that the
-        // answer has changed back.
+        // If the group has run getters itself, schedule another check. The group may have read a
+        // short-lived state that a watch never sees. If the answer then changes back, that watch
+        // notices no change and would not notify us.
         if !own.is_empty() {
             group.news.notify_one();
         }
@@ -90,8 +99,9 @@ impl Answers {
         Some(ordinal)
     }
 
-    /// Finds a state from `ordinal` on in which all answers are known. Returns its ordinal, and by
-    /// index the answers that replace runs.
+    /// Finds a state at or after `ordinal` in which all members' answers are known, running getters
+    /// if necessary. Returns that state's ordinal, and the answers that replace outdated runs, by
+    /// their index in `runs`.
     async fn agree(
         &self,
         runs: &[(Arc<Member>, Arc<Run>)],
@@ -107,8 +117,8 @@ impl Answers {
                 own.retain(|index, _| stale.contains(index));
                 return Some((ordinal, own));
             }
-            // The first try runs the getters that are changing. The second runs all, so there is no
-            // third.
+            // The first iteration runs only the getters whose answers are changing. The second runs
+            // all of them, so a third is never needed.
             let chosen = runs.iter().enumerate().filter(|(index, (member, run))| {
                 !own.is_empty() || stale.contains(index) || member.lacks(&run.version)
             });
@@ -150,8 +160,12 @@ impl Answers {
     }
 }
 
-/// Charges a member for an answer. Returns the answer with a patch that fits, although the member
-/// may have skipped some of its watch's.
+/// Prepares `version`, a getter's answer, for sending to `member`, and charges the member for its
+/// memory.
+///
+/// The returned answer has a *patch*, its difference from the answer that the member's client
+/// received last. The watch has computed a patch too, but that may not apply, because this client
+/// may have skipped some answers.
 async fn prepare(member: &Member, version: Arc<Version>) -> Arc<Version> {
     if lock(&member.state).charge.as_ref().is_none_or(|charge| charge.bytes() < version.bytes()) {
         let charge = member.sink.hold(version.bytes());

@@ -9,10 +9,10 @@ use std::sync::OnceLock;
 use ark_bn254::Fr;
 use ark_ff::{AdditiveGroup as _, BigInt, BigInteger as _, Field as _, PrimeField as _};
 
-/// Half of the full rounds come before the partial ones.
+/// The number of full rounds. Half of them come before the partial rounds, and half after.
 const FULL_ROUNDS: usize = 8;
 
-/// The partial rounds for 1 to 12 inputs.
+/// The number of partial rounds, for 1 to 12 inputs.
 const PARTIAL_ROUNDS: [usize; 12] = [56, 57, 56, 60, 60, 63, 64, 63, 60, 66, 60, 65];
 
 const ELEMENT_BITS: usize = 254;
@@ -51,8 +51,8 @@ struct Parameters {
 impl Parameters {
     fn draw(width: usize, partial_rounds: usize) -> Parameters {
         let mut grain = Grain::new(width, partial_rounds);
-        // A constant that is not below the modulus is drawn again, whereas the numbers for the
-        // matrix are reduced.
+        // A round constant that is not below the modulus is rejected and drawn again. The numbers
+        // for the matrix are reduced modulo the field instead.
         let count = (FULL_ROUNDS + partial_rounds) * width;
         let constants =
             repeat_with(|| grain.number()).filter_map(Fr::from_bigint).take(count).collect();
@@ -67,7 +67,7 @@ impl Parameters {
     }
 }
 
-/// The 80 bits of the shift register. The oldest one is the lowest.
+/// The Grain LFSR, a shift register of 80 bits. The oldest bit is the lowest.
 struct Grain(u128);
 
 impl Grain {
@@ -106,8 +106,8 @@ impl Grain {
         bit
     }
 
-    /// Draws a number, highest bit first. Of each two bits of the register, the second is used only
-    /// if the first is set.
+    /// Draws a number, highest bit first. The register's output is read in pairs, and the second
+    /// bit of a pair is used only if the first is set.
     fn number(&mut self) -> BigInt<4> {
         let pairs = repeat_with(|| (self.step(), self.step()));
         let bits: Vec<bool> =

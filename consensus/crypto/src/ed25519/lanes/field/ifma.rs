@@ -1,7 +1,11 @@
-//! Products by the multiply-add of 52 bits (AVX-512 IFMA).
+//! Field multiplication with the 52-bit multiply-add of AVX-512 IFMA.
 //!
-//! 5 low halves below 2⁵² and twice 5 high ones below 2⁵⁰ + 2¹⁶ make a column below 2⁵⁵. 19 times
-//! another column is added.
+//! The instructions yield the low and the high half of each product of two limbs. All halves of
+//! equal weight are summed in a *column*. High halves count twice, because a product is split at
+//! bit 52 while a limb has 51 bits.
+//!
+//! A column has at most 5 low halves below 2⁵², and at most 5 high halves below 2⁵⁰ + 2¹⁶. So it is
+//! below 2⁵⁵. Reduction mod p = 2²⁵⁵ − 19 then adds 19 times column k + 5 to column k.
 
 use super::{Field, LIMB_MAX, reduce};
 use core::arch::x86_64::{
@@ -9,12 +13,13 @@ use core::arch::x86_64::{
     _mm512_slli_epi64,
 };
 
-/// The bounds of the module head.
+/// Proves the bounds in the module header at compile time.
 const _: () = {
-    // What the multiplier reads.
+    // The multiplier reads only 52 bits of a limb.
     assert!(LIMB_MAX < 1 << 52);
-    // `mul`: column k has so many low halves as pairs of limbs make k, and twice the high halves of
-    // those that make k − 1. `square` counts the same halves otherwise.
+    // In `mul`, column k has one low half for each pair of limbs whose indices add up to k, and
+    // twice the high half of each pair that adds up to k − 1. `square` sums the same halves in
+    // another order.
     let low = (1 << 52) - 1;
     let high = ((LIMB_MAX as u128 * LIMB_MAX as u128) >> 52) as u64;
     let pairs = [1, 2, 3, 4, 5, 4, 3, 2, 1, 0];
@@ -32,7 +37,8 @@ const _: () = {
     }
 };
 
-/// Sums of low and of high halves to an element: `low[k]` stands for 2⁵¹ᵏ, `high[k]` for 2⁵¹ᵏ⁺⁵².
+/// Combines the sums of low and high halves into a reduced element. `low[k]` has the weight 2⁵¹ᵏ,
+/// and `high[k]` has the weight 2⁵¹ᵏ⁺⁵².
 #[inline]
 #[target_feature(enable = "avx512f")]
 pub(super) fn fold(low: [__m512i; 9], high: [__m512i; 9]) -> Field {
@@ -65,7 +71,7 @@ pub(super) fn mul(a: &Field, b: &Field) -> Field {
     fold(low, high)
 }
 
-/// 15 products instead of 25.
+/// Squares `x` with 15 products of limbs, instead of the 25 that `mul` needs.
 #[inline]
 #[target_feature(enable = "avx512f,avx512ifma")]
 fn square(x: &Field) -> Field {

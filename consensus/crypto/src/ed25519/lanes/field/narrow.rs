@@ -1,9 +1,12 @@
-//! Products by the multiplier of 32 bits, for processors with AVX-512 but without IFMA.
+//! Field multiplication with the 32-bit multiplier, for processors that have AVX-512 but not IFMA.
 //!
-//! Each limb is cut into two *digits*, of 26 and of 25 bits: the radix 2^25.5 of Bernstein,
-//! "Curve25519: new Diffie-Hellman speed records", PKC 2006. Digit i has the weight 2^⌈25.5·i⌉. The
-//! product of digits i and j goes to column (i + j) mod 10. It counts twice if both are odd, since
-//! both weights were rounded up. It counts 19 times if i + j ≥ 10, since 2²⁵⁵ = 19.
+//! A field element has five limbs of 51 bits. Each limb is cut into two *digits*, of 26 and of 25
+//! bits, so digit i has the weight 2^⌈25.5·i⌉. This is the radix 2^25.5 of Bernstein, "Curve25519:
+//! new Diffie-Hellman speed records", PKC 2006.
+//!
+//! The products are summed in ten *columns*. The product of digits i and j goes to column (i + j)
+//! mod 10. It counts twice if i and j are both odd, since both weights were rounded up. It counts
+//! 19 times if i + j ≥ 10, since 2²⁵⁵ = 19 mod p.
 
 use super::{Field, LIMB_MAX, add_19_times, reduce, splat};
 use core::arch::x86_64::{
@@ -11,7 +14,8 @@ use core::arch::x86_64::{
     _mm512_slli_epi64, _mm512_sllv_epi64, _mm512_srli_epi64,
 };
 
-/// No factor leaves 32 bits, and no limb 60 bits before it is reduced.
+/// Proves at compile time that every factor fits 32 bits, and that every limb fits 60 bits before
+/// it is reduced.
 const _: () = {
     let greatest = [(1 << 26) - 1, LIMB_MAX >> 26];
     assert!(4 * greatest[1] < 1 << 32 && 19 * greatest[0] < 1 << 32 && greatest[1] <= greatest[0]);
@@ -31,18 +35,20 @@ const _: () = {
     }
 };
 
-/// 1 if both digits are odd.
+/// Returns how often the product of digits `i` and `j` is doubled: once if both indices are odd,
+/// otherwise not at all.
 const fn doublings(i: usize, j: usize) -> u64 {
     (i & j & 1) as u64
 }
 
-/// Runs `$body` for each number of a digit. The compiler does not unroll a loop over a hundred
-/// products.
+/// Runs `$body` once for each digit index from 0 to 9. This unrolls the loop by hand, because the
+/// compiler does not unroll a loop over a hundred products.
 macro_rules! each_digit {
     (|$i:ident| $body:expr) => { each_digit!($i, $body, 0 1 2 3 4 5 6 7 8 9) };
     ($i:ident, $body:expr, $($number:literal)*) => {{ $({ let $i: usize = $number; $body; })* }};
 }
 
+/// Splits each limb into its low 26 bits and the rest.
 #[inline]
 #[target_feature(enable = "avx512f")]
 fn digits(Field(limbs): &Field) -> [__m512i; 10] {
@@ -70,7 +76,8 @@ fn add_product(
     *column = _mm512_add_epi64(*column, _mm512_mul_epu32(a, b));
 }
 
-/// Joins pairs of columns to limbs. What an odd column has beyond 25 bits goes to the next limb.
+/// Joins each pair of columns into a limb. The bits of an odd column beyond the lowest 25 are
+/// carried into the next limb.
 #[inline]
 #[target_feature(enable = "avx512f")]
 fn fold(columns: &[__m512i; 10]) -> Field {
@@ -84,7 +91,7 @@ fn fold(columns: &[__m512i; 10]) -> Field {
     reduce(limbs)
 }
 
-/// Cost: 100 products of digits.
+/// Multiplies `a` by `b`, using 100 products of digits.
 #[target_feature(enable = "avx512f")]
 pub(super) fn mul(a: &Field, b: &Field) -> Field {
     let (a, b, mut columns) = (digits(a), digits(b), [_mm512_setzero_si512(); 10]);
@@ -92,7 +99,7 @@ pub(super) fn mul(a: &Field, b: &Field) -> Field {
     fold(&columns)
 }
 
-/// Cost: 55 products, since digits i and j make the same product as j and i.
+/// Squares `a`, using only 55 products, since digits i and j give the same product as j and i.
 #[inline]
 #[target_feature(enable = "avx512f")]
 fn square(a: &Field) -> Field {

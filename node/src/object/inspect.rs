@@ -1,4 +1,4 @@
-//! What happens at an object: answers as they change, operations as they run, and past ones again.
+//! The commands that inspect an object: `watch`, `logs`, `replay` and `state`.
 
 use super::cli::{Logs, Replay, State, Watch};
 use super::entries::{Place, within};
@@ -16,16 +16,16 @@ use smt_ledger::objects::{INIT, MethodKind, Named, Plain, Type};
 use smt_types::registry::RETRY;
 use std::time::Duration;
 
-/// Pause between two looks.
-const LOOK: Duration = Duration::from_millis(100);
+/// The interval at which the node is polled.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Prints a line at once, also an empty one. Fails when nobody reads any more.
+/// Prints a line immediately, even an empty one. Fails if standard output has been closed.
 fn print(line: &str) -> Result<(), Failure> {
     output::print(&format!("{line}\n"))
         .map_err(|error| Failure::file("standard output".as_ref(), &error))
 }
 
-/// Tells the user once for each outage that the output is out of date.
+/// Tracks whether the node is unreachable, so that the user is told only once per outage.
 #[derive(Default)]
 struct Outage(bool);
 
@@ -43,8 +43,8 @@ impl Outage {
     }
 }
 
-/// Subscribes to a topic and yields its events. A failure just ends them, because the caller then
-/// sends a plain request, which reports it.
+/// Subscribes to a topic and yields its events. Any failure silently ends the iterator, because the
+/// caller then sends a plain request, which reports the error.
 fn events(session: &Session, topic: &Value) -> impl Iterator<Item = AnswerEvent> + use<> {
     let mut events = session
         .remote
@@ -93,12 +93,11 @@ pub(super) fn watch(session: &Session, flags: &Watch, as_json: bool) -> Result<R
             }
             Err(failure) => return Err(failure),
         }
-        std::thread::sleep(LOOK);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
-/// An argument for people. Of a long string of bytes, such as a part of a module, they see only the
-/// length.
+/// Formats an argument. A long byte string, such as a part of a module, is replaced by its length.
 fn argument(value: &Value, named: &Named) -> String {
     match (value, &named.of) {
         (Value::String(hex), Type::Plain(Plain::Bytes)) if hex.len() > 128 => {
@@ -108,12 +107,12 @@ fn argument(value: &Value, named: &Named) -> String {
     }
 }
 
-/// An operation in a log, where long values are shortened.
+/// Formats an operation for a log, with long values shortened.
 pub(super) fn line(session: &Session, object: &Known, record: &OperationRecord) -> String {
     operation(session, object, record, shortened)
 }
 
-/// An operation for people. `show` formats each value.
+/// Formats an operation with its log lines, events and messages. `show` formats each value.
 fn operation(
     session: &Session,
     object: &Known,
@@ -157,7 +156,7 @@ fn operation(
         .filter(|amount| amount.0 > 0 && !(method.is_some() && record.origin == Origin::Payment));
     let money = money.map(|amount| format!(" with {amount}")).unwrap_or_default();
     let what = match record.origin {
-        // The record has neither the arguments nor the answer of such a call.
+        // The record of a call from another object has neither arguments nor an answer.
         Origin::Call => {
             format!(
                 "call within an operation of another object: {}",
@@ -178,7 +177,8 @@ fn operation(
     let log = record.log.iter().flatten().map(|line| format!("    {line}"));
     let events = record.events.iter().flatten();
     let event = events.map(|event| {
-        // An object that this one has called has declarations of its own.
+        // Decode only this object's events. An object that it has called declares its own event
+        // types.
         let declared =
             object.description.event(&event.name).filter(|_| event.object == record.object);
         let read = declared
@@ -237,11 +237,11 @@ pub(super) fn logs(session: &Session, flags: &Logs, as_json: bool) -> Result<Rep
             }
             Err(failure) => return Err(failure),
         }
-        std::thread::sleep(LOOK);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
-/// An entry of a state for people: the field, the key, and the values before and after.
+/// Formats an entry that an operation has read or changed, with its values before and after.
 fn entry(session: &Session, object: &Known, touched: &Touched) -> String {
     let place = Place::of(&touched.key.0, &object.description, session.hrp);
     let value = |bytes: &Option<HexBytes>| {
@@ -272,7 +272,8 @@ pub(super) fn replay(session: &Session, flags: &Replay) -> Result<Report, Failur
     Ok(Report::new(lines.join("\n"), json!(found)))
 }
 
-/// Prints the entries of a state as they arrive, so that a large one needs no memory.
+/// Prints the entries of an object's state page by page, so that a large state is never held in
+/// memory.
 pub(super) fn state(session: &Session, flags: &State, as_json: bool) -> Result<Report, Failure> {
     let Known { address, description, .. } = session.find(&flags.object)?;
     let find = |name: &String| {

@@ -1,4 +1,4 @@
-//! A dry run of an upgrade, on a copy of the object's state.
+//! Previews an upgrade by running it on a copy of the object's state.
 
 use super::built_in::unwritten;
 use super::call::{Call, Context};
@@ -16,33 +16,35 @@ use smt_types::operation::Failure;
 pub use smt_types::registry::program_hash;
 use smt_types::{Address, Canonical, Rules, ShardAddress};
 
-/// Most entries of the log that an upgrade may take.
+/// The number of log entries after which a preview gives up on an upgrade.
 const ENTRIES_MAX: u64 = 100_000;
 
-/// What an upgrade has done.
+/// The result of an upgrade that was run on a copy of the state.
 #[derive(Debug)]
-pub struct Rehearsal {
-    /// The state after it.
+pub struct UpgradePreview {
+    /// The object's state after the upgrade.
     pub state: Vec<StateEntry>,
-    /// Number of entries of the log that it takes.
+    /// The number of log entries that the upgrade takes.
     pub entries: u64,
 }
 
-/// Upgrades an object with this state from one program to another, as a network would.
+/// Upgrades an object with this state from the module `old` to the module `new`, as a network
+/// would.
 ///
 /// # Errors
-/// Why the network would refuse it, or why it fails.
-pub fn rehearse(
+/// Returns the reason why a network would refuse the upgrade, or why the upgrade fails.
+pub fn preview_upgrade(
     [old, new]: [&[u8]; 2],
     state: Vec<StateEntry>,
     rules: Rules,
     time_us: u64,
-) -> Result<Rehearsal, Failure> {
+) -> Result<UpgradePreview, Failure> {
     let (object, owner) = (Address([1; 32]), Address([2; 32]));
     let mut live =
         LiveObjects::new(ShardAddress::ROOT, smt_types::Limits::PUBLIC, rules, States::new(), 0);
     let [old, new] = [old, new].map(|module| (program_hash(module), module));
-    // Whether the storage and the gas suffice is for the caller to say.
+    // The preview has unlimited storage and gas. Its caller checks whether the real object has
+    // enough.
     let boundless = size::row(&Quota { units: u32::MAX, ..Quota::default() });
     let mut changes =
         Changes::from([object, owner].map(|holder| (quota_key(&holder), boundless.clone())));
@@ -88,7 +90,7 @@ pub fn rehearse(
     let (mut state, mut last) = (Vec::new(), Vec::new());
     loop {
         let mut page = live.entries(&object, &last, MAX_KEY_BYTES << 10);
-        let Some((key, _)) = page.last() else { return Ok(Rehearsal { state, entries }) };
+        let Some((key, _)) = page.last() else { return Ok(UpgradePreview { state, entries }) };
         last.clone_from(key);
         state.append(&mut page);
     }

@@ -1,8 +1,9 @@
-//! Judges who has signed lately. `status`, `seat status`, the explorer, the metrics and the log all
-//! show this one figure.
+//! Determines which seats of the committee have signed recently. `status`, `seat status`, the
+//! explorer, the metrics and the log all report this one figure.
 //!
-//! It goes by the clock, because epochs stand still in a dead shard. A connection does not count
-//! either: a replica that has lost its store stays connected, and never signs again.
+//! "Recently" is measured by the clock and not in epochs, because epochs do not advance in a dead
+//! shard. Being connected does not count as signing: a replica that has lost its store stays
+//! connected, but never signs again.
 
 use crate::freshness;
 use crate::node::Node;
@@ -13,15 +14,15 @@ use smt_types::message::NodeId;
 pub struct Signing {
     /// The seat.
     pub seat: NodeId,
-    /// The microseconds since its newest signature arrived. It is `None` if none has since this
-    /// replica started.
+    /// The microseconds since the seat's newest signature arrived, or `None` if none has arrived
+    /// since this replica started.
     pub silent_us: Option<u64>,
-    /// Whether that signature is recent.
+    /// Whether the seat's newest signature is recent.
     pub signs: bool,
 }
 
-/// Judges all seats of the node's shard. The list is empty at a follower, which gets only the
-/// signatures of a quorum.
+/// Returns the signing state of all seats of the node's shard. The list is empty on a follower,
+/// which receives only the signatures of a quorum and so cannot judge the other seats.
 pub(crate) fn of_seats(node: &Node) -> Vec<Signing> {
     let (signed_us, now_us) = (node.handle.status().signed_us, node.view.clock.now());
     let judge = |seat: NodeId| {

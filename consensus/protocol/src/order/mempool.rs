@@ -1,13 +1,25 @@
-//! Operations that wait to be run. Every member keeps them: the next sequencer has them already.
+//! The mempool of operations that wait to be run. Every member keeps them, so that the next
+//! sequencer already has them.
+//!
+//! A lane is a caller's sequence of operations on one object, numbered by seq. Each lane belongs to
+//! a *share*, the party that pays for it. This file also uses these terms:
+//!
+//! - An operation is *in turn* if all earlier operations of its lane are here, and *early*
+//!   otherwise.
+//! - An operation is *listed* once a log entry contains it.
+//! - A share's *line* is the queue in which its lanes take turns.
+//! - An object is *open* while it accepts operations.
+//! - A *sweep* is a periodic pass over all operations, which drops or retransmits them.
+//! - A *slot* here is the unit of the mempool's capacity.
 //!
 //! Members suspect a sequencer that lets operations wait. So an operation counts as waiting only if
-//! the sequencer can surely run it: it is the next of its lane, its object is open, and it is
-//! timely by any honest clock ([`Lane::is_waiting`]). Operations that nobody can pay for are taken
-//! out long before that matters ([`Pool::unpaid`]).
+//! the sequencer can certainly run it. It must be the next of its lane, its object must be open,
+//! and its expiry must be valid by any honest clock ([`Lane::is_waiting`]). Operations that nobody
+//! can pay for are removed long before they would cause a suspicion ([`Mempool::remove_unpaid`]).
 //!
-//! Each member may fill an equal portion of the pool. When its portion is full, the share that
-//! holds most of it for its weight has to give up its newest operation. So no flood crowds out the
-//! operations of a share that holds less.
+//! The operations from each committee member may fill an equal *portion* of the mempool. When a
+//! portion is full, the share that holds most of it, relative to the share's weight, loses its
+//! newest operation. So a flood cannot crowd out the operations of a share that holds less.
 
 use super::delays::Ready;
 use super::shares::{Line, Work};
@@ -20,52 +32,54 @@ use smt_types::clock::MAX_DRIFT_US;
 use smt_types::{LaneId, Operation, OperationId, ReplicaIndex, Seq, SignedOperation};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Most slots in the pool. An operation takes one for each [`SLOT_BYTES`] of its arguments, so they
-/// bound both operations and bytes.
-const POOL_MAX: usize = 16_384;
+/// The capacity of the mempool, in slots. An operation takes one slot for each [`SLOT_BYTES`] of
+/// its arguments, so this bounds both operations and bytes.
+const MEMPOOL_MAX: usize = 16_384;
 const SLOT_BYTES: usize = 8 << 10;
 
-/// One part in so many of a member's portion is for operations that others have to come before.
-/// Those may never come.
+/// Early operations may fill 1 / `EARLY_PART` of a member's portion. They are limited because their
+/// predecessors may never arrive.
 const EARLY_PART: usize = 4;
 
-/// Slots for such operations that a share may hold even if others have used that part up.
+/// The number of slots that a share may always fill with early operations, even if other shares
+/// have reached the limit of `EARLY_PART`.
 const EARLY_MIN: usize = 16;
 
-/// How often every operation is sent again, and how many of each share after that. Others follow as
-/// these run. Each copy costs its receivers a signature check, and under load they have the
+/// The number of retransmissions that every operation gets. After that, only the first `AGAIN_MAX`
+/// operations of each share are retransmitted, and later ones move up as these run. The limit
+/// exists because each copy costs its receivers a signature check, and under load they have the
 /// operation already.
 const TRIES_ALL: u32 = 2;
 const AGAIN_MAX: usize = 16;
 
-/// How long an operation is kept, microseconds.
+/// How long an operation is kept, in microseconds.
 const KEEP_US: u64 = 20_000_000;
 
-/// How far the sequencer's time may be from this replica's, microseconds.
+/// How far the sequencer's time may differ from this replica's, in microseconds.
 const MARGIN_US: u64 = 2 * MAX_DRIFT_US;
 
-/// Pause between two sweeps of the pool for each operation in it, microseconds. Sweeps then take
+/// The pause between two sweeps, in microseconds per operation in the mempool. Sweeps then take
 /// about 2 % of a core at any size.
 const SWEEP_US: u64 = 32;
 
-/// An operation that waits.
+/// An operation in the mempool.
 #[derive(Clone, Debug)]
 pub(crate) struct Waiting {
     pub(crate) signed: SignedOperation,
     pub(crate) id: OperationId,
-    /// Who has sent it here; this replica if a client has.
+    /// The member that has sent the operation, or this replica if a client has submitted it here.
     from: ReplicaIndex,
     since: u64,
-    /// Its number in the order of arrival.
+    /// The operation's number in the order of arrival.
     number: u64,
-    /// When it is sent again, and how often it has been.
+    /// When the operation is next retransmitted. `tries` counts the retransmissions so far.
     due: u64,
     tries: u32,
-    /// Whether all that have to run before it are here.
+    /// Whether all operations that must run before this one are here.
     is_in_turn: bool,
-    /// Whether an entry of this term names it.
+    /// Whether an entry of the current sequencer contains the operation.
     is_listed: bool,
-    /// Clients that wait for its outcome.
+    /// The clients that wait for the operation's outcome.
     pub(crate) tokens: Vec<Token>,
 }
 
@@ -76,29 +90,33 @@ fn slots(signed: &SignedOperation) -> usize {
 /// The operations of one lane.
 #[derive(Clone, Debug)]
 struct Lane {
-    /// What the ledger last said of it. `None` for a member's own operations, which only take a
-    /// place in the log, in any order.
+    /// The lane's state when it was last read from the ledger. It is `None` for a member's own
+    /// operations, which only take a place in the log and may do so in any order.
     state: Option<LaneState>,
     share: Share,
     operations: BTreeMap<Seq, Waiting>,
-    /// Where the search for an operation to list goes on; `None` to begin at the first.
+    /// The seq at which the search for an unlisted operation resumes, or `None` to start at the
+    /// first.
     resume: Option<Seq>,
-    /// Since when its next operation is here, and its object open. Only [`Pool::set_ready`] changes
-    /// it.
+    /// Since when the lane's next operation has been here with its object open. Only
+    /// [`Mempool::set_ready`] changes this.
     ready_since: Option<u64>,
-    /// Its place in its share's line.
+    /// The lane's place in its share's line.
     place: Option<u64>,
-    /// Whether the sequencer has taken it out of that line, because it was not paid for.
+    /// Whether the sequencer has removed the lane from its share's line, because it was not paid
+    /// for.
     is_set_aside: bool,
 }
 
 impl Lane {
-    /// Moves `resume` to the first operation that no entry names. Returns whether that one can run
-    /// after those before it.
+    /// Moves `resume` to the first unlisted operation. Returns whether there is one that can run
+    /// right after the listed ones.
     fn find_unlisted(&mut self, time_us: u64) -> bool {
         let Some(state) = self.state else {
-            // Peers judge the sequencer by the oldest, and a lying member can always send one with
-            // a lower seq.
+            // This lane holds a committee member's own operations, which may run in any order. Pick
+            // the one that arrived first, rather than the lowest seq. Peers judge the sequencer by
+            // how long the oldest operation waits, and a Byzantine member could starve it by always
+            // sending another with a lower seq.
             let unlisted = self.operations.iter().filter(|(_, waiting)| !waiting.is_listed);
             self.resume = unlisted.min_by_key(|(_, waiting)| waiting.number).map(|(seq, _)| *seq);
             return self.resume.is_some();
@@ -117,8 +135,8 @@ impl Lane {
         false
     }
 
-    /// Whether the sequencer is to blame if its next operation does not run. `time_us`: the shard's
-    /// time here.
+    /// Returns whether the sequencer is to blame if the lane's next operation does not run.
+    /// `time_us` is the shard's time at this replica.
     fn is_waiting(&self, time_us: u64) -> bool {
         let (Some(state), Some(first)) = (self.state, self.operations.values().next()) else {
             return true;
@@ -129,10 +147,10 @@ impl Lane {
     }
 }
 
-/// For whom an operation takes a place in the pool.
+/// The member and the share against which an operation's place in the mempool is counted.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Claim {
-    /// Who has sent it here; this replica if a client has.
+    /// The member that has sent the operation, or this replica if a client has submitted it here.
     pub(crate) from: ReplicaIndex,
     /// The size of the committee.
     pub(crate) members: usize,
@@ -141,34 +159,37 @@ pub(crate) struct Claim {
 }
 
 impl Claim {
-    /// The slots of a member's portion. Its last operation may reach beyond them.
+    /// Returns the number of slots in a member's portion. The last operation admitted may exceed
+    /// it.
     fn portion_max(&self) -> usize {
-        POOL_MAX.checked_div(self.members).unwrap_or(POOL_MAX)
+        MEMPOOL_MAX.checked_div(self.members).unwrap_or(MEMPOOL_MAX)
     }
 }
 
-/// How much so many slots or items count for a share of this weight.
+/// Returns the load of `count` slots or items on a share: the count divided by the share's weight,
+/// in fixed point.
 pub(super) fn load(count: usize, weight: u32) -> u64 {
     crate::budget::scale(u64::try_from(count).unwrap_or(u64::MAX), 1 << 20, weight.into())
 }
 
-/// What a share holds of a portion.
+/// The operations of one share within a member's portion.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Holding {
     weight: u32,
     slots: usize,
-    /// By their numbers.
+    /// The operations, by their numbers in the order of arrival.
     operations: BTreeMap<u64, (LaneId, Seq)>,
 }
 
-/// Operations that came from one member.
+/// The operations that have come from one member.
 #[derive(Clone, Debug, Default)]
 struct Portion {
-    /// The slots of all of them, and of those that are not in turn.
+    /// The slots that all these operations take. `early` counts the slots of those that are not in
+    /// turn.
     all: usize,
     early: usize,
     holdings: BTreeMap<Share, Holding>,
-    /// The same shares by their loads.
+    /// The shares of `holdings`, ordered by load.
     loads: BTreeSet<(u64, Share)>,
 }
 
@@ -188,7 +209,8 @@ impl Portion {
         self.holdings.get(share).map_or(0, |holding| holding.slots)
     }
 
-    /// Whether another share has a higher load than the claim's would be.
+    /// Returns whether another share has a higher load than the claim's share would have with one
+    /// more slot.
     fn yields_to(&self, claim: &Claim) -> bool {
         let own = load(self.count(&claim.share).saturating_add(1), claim.weight);
         self.loads.last().is_some_and(|(load, share)| *load > own && *share != claim.share)
@@ -201,12 +223,12 @@ impl Portion {
     }
 }
 
-/// All operations that wait.
+/// All operations that wait to be run.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Pool {
+pub(crate) struct Mempool {
     lanes: BTreeMap<LaneId, Lane>,
-    /// For each share, the lanes that may have operations for the next entry, by place. They take
-    /// turns.
+    /// Each share's line: the lanes that may have operations for the next entry, in the order of
+    /// their turns.
     lines: BTreeMap<Share, BTreeMap<u64, LaneId>>,
     /// For each share, the lanes whose next operation could run, by their `ready_since`.
     ready: BTreeMap<Share, BTreeSet<(u64, LaneId)>>,
@@ -214,17 +236,18 @@ pub(crate) struct Pool {
     swept_at: u64,
     sweep_at: u64,
     count: usize,
-    /// Operations that have ever come.
+    /// The number of operations that have ever been added.
     arrived: u64,
     portions: BTreeMap<ReplicaIndex, Portion>,
 }
 
-impl Pool {
+impl Mempool {
     pub(crate) fn len(&self) -> usize {
         self.count
     }
 
-    /// Whether an operation finds a place. `state`: that of its lane, none for a member's own.
+    /// Returns whether there is room for an operation, if need be by displacing another. `state` is
+    /// the state of its lane, or `None` for a member's own operation.
     pub(crate) fn has_room(
         &self,
         claim: &Claim,
@@ -252,8 +275,8 @@ impl Pool {
         self.lanes.get_mut(key)?.operations.get_mut(&seq)
     }
 
-    /// Adds an operation at a seq where none waits, to be sent again at `due`. `state` as above.
-    /// Returns the operations that have to give up their places.
+    /// Adds an operation at a free seq, to be retransmitted at `due`. `state` is the state of its
+    /// lane, or `None` for a member's own operation. Returns the operations that it has displaced.
     pub(crate) fn insert(
         &mut self,
         now: u64,
@@ -264,7 +287,7 @@ impl Pool {
     ) -> Vec<Waiting> {
         let Claim { from, share, weight, .. } = *claim;
         let (displaced, taken) = (self.make_room(claim), slots(&signed));
-        // A lane whose share has changed stays in the old one until the next sweep takes it out.
+        // A lane whose share has changed stays in the old share until the next sweep removes it.
         let share = self.lanes.get(&signed.operation.lane_id()).map_or(share, |lane| lane.share);
         let operation = &signed.operation;
         let (key, seq, id, number) =
@@ -310,14 +333,14 @@ impl Pool {
             self.set_ready(&key, Some(now));
         }
         if is_in_turn {
-            self.follow(&key, seq);
+            self.mark_in_turn(&key, seq);
         }
         self.line_up(key);
         displaced
     }
 
-    /// Displaces operations until the claim's portion has a free slot, if the claim has the right
-    /// to that.
+    /// Displaces operations until the claim's portion has a free slot, provided that another share
+    /// has a higher load. Returns the displaced operations.
     fn make_room(&mut self, claim: &Claim) -> Vec<Waiting> {
         let may_displace =
             self.portions.get(&claim.from).is_some_and(|portion| portion.yields_to(claim));
@@ -347,7 +370,8 @@ impl Pool {
         }
     }
 
-    /// Takes note of what the ledger says of a caller's lane. `None`: its object is gone.
+    /// Updates a caller's lane with its current `state` in the ledger. `None` means that the object
+    /// is gone.
     pub(crate) fn update(&mut self, now: u64, key: &LaneId, state: Option<LaneState>) {
         let Some(Lane { state: Some(known), operations, .. }) = self.lanes.get_mut(key) else {
             return;
@@ -359,19 +383,21 @@ impl Pool {
         }
         let is_ready = state.is_open && operations.contains_key(&state.next);
         self.set_ready(key, is_ready.then_some(now));
-        // The lane was forgotten, or its object has closed.
+        // The ledger has forgotten the lane, or the object has closed, so the waiting operations
+        // are no longer in turn.
         if state.next < before.next || !state.is_open {
             self.stall(key, before.next);
         }
         if is_ready {
-            self.follow(key, state.next);
+            self.mark_in_turn(key, state.next);
             self.line_up(*key);
         }
     }
 
-    /// Takes note of objects that have closed or opened. Asks the ledger once for each object, and
-    /// for each lane of those. Returns whether there were any.
-    pub(crate) fn review(
+    /// Updates the lanes of objects that have closed or opened, and returns whether there were any.
+    /// It queries the ledger once per object, and once more per lane of the objects that have
+    /// changed.
+    pub(crate) fn refresh_objects(
         &mut self,
         now: u64,
         state: impl Fn(&LaneId) -> Option<LaneState>,
@@ -391,8 +417,8 @@ impl Pool {
         !changed.is_empty()
     }
 
-    /// The operation at `seq` is in turn, and so are those right behind it.
-    fn follow(&mut self, key: &LaneId, seq: Seq) {
+    /// Marks the operation at `seq` as in turn, together with those that follow it without a gap.
+    fn mark_in_turn(&mut self, key: &LaneId, seq: Seq) {
         let Some(lane) = self.lanes.get_mut(key) else { return };
         let mut next = Some(seq);
         for (found, waiting) in lane.operations.range_mut(seq..) {
@@ -407,7 +433,7 @@ impl Pool {
         }
     }
 
-    /// Removes an operation: it has been run, or its time is over.
+    /// Removes an operation that has run or is given up.
     pub(crate) fn remove(&mut self, key: &LaneId, seq: Seq) -> Option<Waiting> {
         let lane = self.lanes.get_mut(key)?;
         let waiting = lane.operations.remove(&seq)?;
@@ -435,8 +461,9 @@ impl Pool {
         Some(waiting)
     }
 
-    /// An operation has run in a lane, which is in this state now. Takes out those up to its `seq`.
-    pub(crate) fn passed(
+    /// Removes and returns a lane's operations up to `seq`, after an operation with that seq has
+    /// run. `state` is the lane's new state.
+    pub(crate) fn remove_up_to(
         &mut self,
         now: u64,
         key: &LaneId,
@@ -446,18 +473,21 @@ impl Pool {
         let Some(lane) = self.lanes.get(key) else { return Vec::new() };
         let old: Vec<Seq> = lane.operations.range(..=seq).map(|(seq, _)| *seq).collect();
         self.update(now, key, state);
-        // A replica that catches up may learn at once that it has run and that its lane is
-        // forgotten.
+        // A replica that is catching up may learn at the same time that the operation has run and
+        // that the ledger has forgotten its lane.
         if state.is_some_and(|state| state.next <= seq) {
             self.stall(key, seq);
         }
         old.into_iter().filter_map(|seq| self.remove(key, seq)).collect()
     }
 
-    /// Takes out the operation at the seq of `rival` if that one is about to expire, and `rival` is
-    /// not. Otherwise a caller could keep the sequencer's place taken with operations that expire
-    /// at once, while the other members wait for `rival`.
-    pub(crate) fn give_way(&mut self, rival: &Operation, time_us: u64) -> Option<Waiting> {
+    /// Makes room for `rival` by removing the operation that has the same lane and seq, if that
+    /// operation is about to expire and `rival` is not. Returns the removed operation.
+    ///
+    /// Without this, a caller could keep the seq occupied at the sequencer with operations that
+    /// expire at once. The other members would wait for `rival` in vain, and come to suspect the
+    /// sequencer.
+    pub(crate) fn evict_expiring(&mut self, rival: &Operation, time_us: u64) -> Option<Waiting> {
         let (key, soon_us) = (rival.lane_id(), time_us.saturating_add(MARGIN_US / 2));
         let held = self.get_mut(&key, rival.seq)?;
         if held.is_listed
@@ -470,7 +500,8 @@ impl Pool {
         self.remove(&key, rival.seq)
     }
 
-    /// Something has changed in a lane, so it may have an operation to list.
+    /// Puts a lane into its share's line and restarts its search, because a change may have given
+    /// it an operation to list.
     fn line_up(&mut self, key: LaneId) {
         let Some(lane) = self.lanes.get_mut(&key) else { return };
         lane.resume = None;
@@ -497,7 +528,7 @@ impl Pool {
         }
     }
 
-    /// An entry has named an operation and has not run it: another one has to name it again.
+    /// Marks an operation as unlisted again, because the entry that contained it has not run it.
     pub(crate) fn unlist(&mut self, key: &LaneId, seq: Seq) {
         if let Some(waiting) = self.get_mut(key, seq) {
             waiting.is_listed = false;
@@ -505,7 +536,7 @@ impl Pool {
         }
     }
 
-    /// A new term begins: none of its entries names any of them.
+    /// Marks all operations as unlisted, because a new sequencer has taken over.
     pub(crate) fn unlist_all(&mut self) {
         self.lanes
             .values_mut()
@@ -520,7 +551,7 @@ impl Pool {
         self.lines.keys().copied()
     }
 
-    /// How many lanes of a share may have such operations.
+    /// Returns how many lanes of a share may have operations for the next entry.
     pub(super) fn lanes_of(&self, share: &Share) -> usize {
         self.lines.get(share).map_or(0, BTreeMap::len)
     }
@@ -529,8 +560,8 @@ impl Pool {
         self.lines.get(share)?.values().next().copied()
     }
 
-    /// Whether a share has an operation for an entry of the time `time_us`. `state`: a lane in the
-    /// live state.
+    /// Returns whether a share has an operation for an entry stamped `time_us`. `state` reads a
+    /// lane's current state from the ledger.
     pub(crate) fn has_ready(
         &mut self,
         share: &Share,
@@ -547,7 +578,8 @@ impl Pool {
         false
     }
 
-    /// The same for an operation that is paid for. Other lanes are set aside until the next sweep.
+    /// Returns whether a share has an operation that is both ready for an entry and paid for. Lanes
+    /// that are not paid for are set aside until the next sweep.
     pub(crate) fn has_paid(
         &mut self,
         share: &Share,
@@ -568,16 +600,16 @@ impl Pool {
         false
     }
 
-    /// Takes out the operations of the lanes that are not paid for in their shares. Also returns
-    /// whether a lane that was set aside can go on.
-    pub(crate) fn unpaid(
+    /// Removes and returns the unlisted operations of the lanes that are not paid for. Also returns
+    /// whether a lane that was set aside is back in its line.
+    pub(crate) fn remove_unpaid(
         &mut self,
         is_paid: impl Fn(&LaneId, Share) -> bool,
     ) -> (Vec<Waiting>, bool) {
         let (mut unpaid, mut resumed, mut last) = (Vec::new(), Vec::new(), None);
         for (key, lane) in self.lanes.iter_mut().filter(|(_, lane)| lane.state.is_some()) {
-            // Asking the ledger takes as long as all the rest of a sweep, and a caller's lanes are
-            // neighbours with the same answer.
+            // Reuse the previous answer if possible. Querying the ledger takes as long as all the
+            // rest of a sweep, and a caller's lanes are adjacent and have the same answer.
             let question = (LaneId { lane: 0, ..*key }, lane.share);
             let is_paid = match last {
                 Some((asked, answer)) if asked == question => answer,
@@ -595,9 +627,9 @@ impl Pool {
         (self.take_out(unpaid), !resumed.is_empty())
     }
 
-    /// Lists the operation that [`Pool::has_ready`] has just found. Its lane goes to the end of the
-    /// line.
-    pub(crate) fn take(&mut self, share: &Share) -> Option<SignedOperation> {
+    /// Marks the operation that [`Mempool::has_ready`] has just found as listed, and returns it.
+    /// Its lane moves to the end of the line.
+    pub(crate) fn list_next(&mut self, share: &Share) -> Option<SignedOperation> {
         let key = self.first_lane(share)?;
         self.leave_line(&key);
         self.join_line(key);
@@ -607,7 +639,8 @@ impl Pool {
         Some(waiting.signed.clone())
     }
 
-    /// The shares with operations that could be run. `time_us`: the shard's time here.
+    /// Returns the shares with operations that are ready to run, each with how long it has waited.
+    /// `time_us` is the shard's time at this replica.
     pub(super) fn ready(&self, time_us: u64) -> impl Iterator<Item = (Line, Ready)> {
         self.ready.iter().filter_map(move |(share, lanes)| {
             let (since, _) = self.oldest(lanes, time_us)?;
@@ -616,7 +649,7 @@ impl Pool {
         })
     }
 
-    /// The one of a share's ready lanes by which the sequencer is judged.
+    /// Returns the longest-waiting of a share's ready lanes that counts against the sequencer.
     fn oldest(&self, lanes: &BTreeSet<(u64, LaneId)>, time_us: u64) -> Option<(u64, LaneId)> {
         lanes
             .iter()
@@ -624,15 +657,16 @@ impl Pool {
             .find(|(_, key)| self.lanes.get(key).is_some_and(|lane| lane.is_waiting(time_us)))
     }
 
-    /// Since when the oldest operation has waited that could be run. `time_us`: the shard's time
-    /// here.
+    /// Returns since when the oldest operation that is ready to run has been waiting. `time_us` is
+    /// the shard's time at this replica.
     pub(crate) fn waiting_since(&self, time_us: u64) -> Option<u64> {
         self.ready(time_us).map(|(_, ready)| ready.since).min()
     }
 
-    /// Whether it is time for a sweep: [`Pool::expired`], [`Pool::unpaid`] and [`Pool::again`],
-    /// which read every operation. The first call from `urgent_at` on starts one even during the
-    /// pause.
+    /// Returns whether a sweep is due, and if so schedules the next one. A sweep consists of
+    /// [`Mempool::remove_expired`], [`Mempool::remove_unpaid`] and [`Mempool::due_for_resend`],
+    /// which read every operation. The first call at or after `urgent_at` starts one even during
+    /// the pause.
     pub(crate) fn start_sweep(&mut self, now: u64, urgent_at: Option<u64>) -> bool {
         let is_due =
             now >= self.sweep_at || urgent_at.is_some_and(|at| self.swept_at < at && at <= now);
@@ -644,9 +678,10 @@ impl Pool {
         is_due
     }
 
-    /// Operations to be sent again: those of this replica's clients, and those of others that could
-    /// be run. A liar may send much that never could.
-    pub(crate) fn again(
+    /// Returns the operations that are due for retransmission: first those of our own clients, then
+    /// those of other members that are in turn. Other members' early operations are left out,
+    /// because a Byzantine member may send many that can never run.
+    pub(crate) fn due_for_resend(
         &mut self,
         now: u64,
         round_trip: RoundTrip,
@@ -654,7 +689,8 @@ impl Pool {
     ) -> (Vec<SignedOperation>, Vec<SignedOperation>) {
         let (mut own, mut others, mut old) =
             (Vec::new(), Vec::new(), BTreeMap::<Share, usize>::new());
-        // The oldest first, or a caller could choose lanes that always come before another's.
+        // Visit the oldest lanes first. Otherwise a caller could choose lane numbers that always
+        // come before another caller's.
         let mut lanes: Vec<&mut Lane> = self.lanes.values_mut().collect();
         lanes.sort_by_key(|lane| lane.ready_since);
         for lane in lanes {
@@ -664,8 +700,8 @@ impl Pool {
                     *count = count.saturating_add(usize::from(waiting.is_in_turn));
                     !waiting.is_in_turn || *count > AGAIN_MAX
                 };
-                // Only a copy that is sent counts as a try, or an operation's turn could come in
-                // the middle of a long backoff.
+                // Count a try only when a copy is really sent. Otherwise an operation could be in
+                // the middle of a long backoff when its turn comes.
                 if is_left_out || waiting.due > now || (waiting.from != me && !waiting.is_in_turn) {
                     continue;
                 }
@@ -682,10 +718,12 @@ impl Pool {
         (own, others)
     }
 
-    /// Takes out what has waited for too long, and what has expired by the shard's time. The oldest
-    /// operation of each share stays until it expires, because under load it can take longer than
-    /// [`KEEP_US`] to show that the sequencer leaves it out.
-    pub(crate) fn expired(&mut self, now: u64, time_us: u64) -> Vec<Waiting> {
+    /// Removes and returns the operations that have waited longer than [`KEEP_US`], or have expired
+    /// by the shard's time.
+    ///
+    /// The oldest operation of each share stays until it expires. Members use it to detect a
+    /// sequencer that ignores the share, and under load that can take longer than `KEEP_US`.
+    pub(crate) fn remove_expired(&mut self, now: u64, time_us: u64) -> Vec<Waiting> {
         let oldest: BTreeSet<LaneId> =
             self.ready.values().filter_map(|lanes| Some(self.oldest(lanes, time_us)?.1)).collect();
         let mut old = Vec::new();
@@ -718,8 +756,8 @@ impl Pool {
         operations.into_iter().filter_map(remove).collect()
     }
 
-    /// The operation at `seq` cannot run now. Nor can those behind it, so the sequencer is not to
-    /// blame for their wait.
+    /// Marks the operation at `seq` and those behind it as not in turn. They cannot run now, so
+    /// their wait does not count against the sequencer.
     fn stall(&mut self, key: &LaneId, seq: Seq) {
         let lane = self
             .lanes

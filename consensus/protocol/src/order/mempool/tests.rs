@@ -23,9 +23,9 @@ fn operation(lane: u64, seq: u64, expires_us: u64) -> Operation {
     }
 }
 
-fn check(pool: &Pool, now: u64, at: &str) {
-    let mut model = Pool::default();
-    for (key, lane) in &pool.lanes {
+fn check(mempool: &Mempool, now: u64, at: &str) {
+    let mut model = Mempool::default();
+    for (key, lane) in &mempool.lanes {
         let mut turn = lane.state.filter(|state| state.is_open).map(|state| state.next);
         for (seq, waiting) in &lane.operations {
             let is_in_turn = lane.state.is_none() || turn.take_if(|turn| turn == seq).is_some();
@@ -51,12 +51,12 @@ fn check(pool: &Pool, now: u64, at: &str) {
         lane.place.map(|place| model.lines.entry(lane.share).or_default().insert(place, *key));
     }
     assert_eq!(
-        (&pool.ready, &pool.lines, pool.count),
+        (&mempool.ready, &mempool.lines, mempool.count),
         (&model.ready, &model.lines, model.count),
         "{at}"
     );
-    for (from, portion) in &pool.portions {
-        let held = pool
+    for (from, portion) in &mempool.portions {
+        let held = mempool
             .lanes
             .values()
             .flat_map(|lane| lane.operations.values())
@@ -81,7 +81,8 @@ fn indexes_and_counters_follow_the_lanes() {
                 .wrapping_add(1_442_695_040_888_963_407);
             (bits >> 33) % below
         };
-        let (mut pool, mut now, mut next, mut is_open) = (Pool::default(), 0, [0; 9], [true; 3]);
+        let (mut mempool, mut now, mut next, mut is_open) =
+            (Mempool::default(), 0, [0; 9], [true; 3]);
         for step in 0..400 {
             now += draw(300_000);
             let (at, lane, call) =
@@ -106,42 +107,46 @@ fn indexes_and_counters_follow_the_lanes() {
             };
             let state = ledger(&key);
             match call {
-                0..3 if is_open[lane / 3] => drop(pool.passed(now, &key, ran, state)),
-                3 if draw(2) == 0 => pool.update(now, &key, state),
-                3 | 4 => _ = pool.review(now, ledger),
-                5 if state.is_none() => drop(pool.remove(&key, seq)),
-                5 => pool.unlist(&key, seq),
-                6 => drop(pool.expired(now, now)),
-                7 | 8 if pool.has_ready(&share, (now, now), ledger) => {
-                    assert!(pool.take(&share).is_some(), "{at}")
+                0..3 if is_open[lane / 3] => drop(mempool.remove_up_to(now, &key, ran, state)),
+                3 if draw(2) == 0 => mempool.update(now, &key, state),
+                3 | 4 => _ = mempool.refresh_objects(now, ledger),
+                5 if state.is_none() => drop(mempool.remove(&key, seq)),
+                5 => mempool.unlist(&key, seq),
+                6 => drop(mempool.remove_expired(now, now)),
+                7 | 8 if mempool.has_ready(&share, (now, now), ledger) => {
+                    assert!(mempool.list_next(&share).is_some(), "{at}")
                 }
                 9 => {
-                    let tries = |pool: &Pool| -> u32 {
-                        pool.lanes
+                    let tries = |mempool: &Mempool| -> u32 {
+                        mempool
+                            .lanes
                             .values()
                             .flat_map(|lane| lane.operations.values())
                             .map(|held| held.tries)
                             .sum()
                     };
-                    let (before, (own, others)) =
-                        (tries(&pool), pool.again(now, RoundTrip::NEAR, ReplicaIndex(0)));
+                    let (before, (own, others)) = (
+                        tries(&mempool),
+                        mempool.due_for_resend(now, RoundTrip::NEAR, ReplicaIndex(0)),
+                    );
                     assert_eq!(
-                        tries(&pool) - before,
+                        tries(&mempool) - before,
                         (own.len() + others.len()) as u32,
                         "{at}: a try without a copy"
                     );
                 }
                 _ => {
-                    state.and_then(|_| pool.give_way(&operation, now));
-                    check(&pool, now, &at);
+                    state.and_then(|_| mempool.evict_expiring(&operation, now));
+                    check(&mempool, now, &at);
                     // Portions of twelve fill up.
                     let claim = Claim {
                         from: ReplicaIndex(draw(2) as _),
-                        members: POOL_MAX / 12,
+                        members: MEMPOOL_MAX / 12,
                         share,
                         weight: 2,
                     };
-                    if pool.get_mut(&key, seq).is_none() && pool.has_room(&claim, &key, seq, state)
+                    if mempool.get_mut(&key, seq).is_none()
+                        && mempool.has_room(&claim, &key, seq, state)
                     {
                         let arguments = Bounded::truncated(vec![
                             0;
@@ -150,18 +155,18 @@ fn indexes_and_counters_follow_the_lanes() {
                         ]);
                         let operation = Operation { arguments, ..operation };
                         let signed = SignedOperation { operation, signature: Signature([0; 64]) };
-                        pool.insert(now, now, &claim, signed, state);
+                        mempool.insert(now, now, &claim, signed, state);
                     }
                 }
             }
-            check(&pool, now, &at);
+            check(&mempool, now, &at);
         }
     }
 }
 
-fn insert(pool: &mut Pool, now: u64, operation: Operation, state: Option<LaneState>) {
+fn insert(mempool: &mut Mempool, now: u64, operation: Operation, state: Option<LaneState>) {
     let claim = Claim { from: ReplicaIndex(0), members: 3, share: Share::Confirmations, weight: 1 };
-    pool.insert(
+    mempool.insert(
         now,
         now,
         &claim,
@@ -172,32 +177,33 @@ fn insert(pool: &mut Pool, now: u64, operation: Operation, state: Option<LaneSta
 
 #[test]
 fn a_members_operations_are_listed_as_they_came() {
-    let mut pool = Pool::default();
-    [5, 9, 1].into_iter().for_each(|seq| insert(&mut pool, 0, operation(0, seq, 1), None));
+    let mut mempool = Mempool::default();
+    [5, 9, 1].into_iter().for_each(|seq| insert(&mut mempool, 0, operation(0, seq, 1), None));
     let share = Share::Confirmations;
     let listed = std::iter::from_fn(|| {
-        pool.has_ready(&share, (0, 0), |_| None).then(|| pool.take(&share))?
+        mempool.has_ready(&share, (0, 0), |_| None).then(|| mempool.list_next(&share))?
     });
     assert_eq!(listed.map(|signed| signed.operation.seq.0).collect::<Vec<_>>(), [5, 9, 1]);
 }
 
 #[test]
 fn the_oldest_lane_is_sent_again_whatever_its_number() {
-    let (mut pool, state) =
-        (Pool::default(), LaneState { next: Seq(0), until_us: u64::MAX, is_open: true });
-    (0..100).for_each(|now| insert(&mut pool, now, operation(99 - now, 0, u64::MAX), Some(state)));
-    let [.., last] =
-        [1, 2, 3].map(|round| pool.again(round * 5_000_000, RoundTrip::NEAR, ReplicaIndex(0)).0);
+    let (mut mempool, state) =
+        (Mempool::default(), LaneState { next: Seq(0), until_us: u64::MAX, is_open: true });
+    (0..100)
+        .for_each(|now| insert(&mut mempool, now, operation(99 - now, 0, u64::MAX), Some(state)));
+    let [.., last] = [1, 2, 3]
+        .map(|round| mempool.due_for_resend(round * 5_000_000, RoundTrip::NEAR, ReplicaIndex(0)).0);
     assert_eq!((last.len(), last[0].operation.lane), (AGAIN_MAX, 99));
 }
 
 #[test]
 fn a_silent_log_cuts_the_pause_between_sweeps_short_once() {
-    let mut pool = Pool::default();
-    (0..100).for_each(|seq| insert(&mut pool, 0, operation(0, seq, 1), None));
+    let mut mempool = Mempool::default();
+    (0..100).for_each(|seq| insert(&mut mempool, 0, operation(0, seq, 1), None));
     let sweeps = [(1, None), (2, None), (3, Some(4)), (4, Some(4)), (5, Some(4))];
     assert_eq!(
-        sweeps.map(|(now, urgent_at)| pool.start_sweep(now, urgent_at)),
+        sweeps.map(|(now, urgent_at)| mempool.start_sweep(now, urgent_at)),
         [true, false, false, true, false]
     );
 }

@@ -1,37 +1,41 @@
-//! Weighs the answers of a shard's replicas, so that one of them cannot decide with an error or
-//! with old data.
+//! A quorum read: combines the answers of several replicas of a shard, so that a single faulty
+//! replica cannot decide the result by returning an error or outdated data.
 
 use smt_api::error::{ErrorKind, RpcError};
 
-/// Errors that ask for patience: the replica may answer later.
+/// The errors that mean "try again later": the replica may still produce a valid answer.
 const DELAYS: [ErrorKind; 3] = [ErrorKind::NotYet, ErrorKind::Overloaded, ErrorKind::Timeout];
 
 /// How many valid answers a request needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Enough {
-    /// One, because it proves itself.
+    /// One answer is enough, because the caller can verify it.
     Any,
-    /// So many that one of them is honest.
+    /// So many answers are needed that at least one comes from an honest replica.
     OneHonest,
 }
 
-/// The answers to one request, each from another replica.
+/// The answers collected for one request, at most one from each replica.
 #[derive(Debug)]
-pub(crate) struct Witnesses<T> {
+pub(crate) struct QuorumRead<T> {
     enough: Enough,
-    /// One more replica than the shard can do without.
+    /// The smallest number of replicas that is certain to include an honest one. It is one more
+    /// than the number of faults that the shard tolerates.
     one_honest: usize,
     valid: Vec<T>,
     errors: Vec<RpcError>,
 }
 
-impl<T> Witnesses<T> {
-    pub(super) fn new(enough: Enough, one_honest: usize) -> Witnesses<T> {
-        Witnesses { enough, one_honest, valid: Vec::new(), errors: Vec::new() }
+impl<T> QuorumRead<T> {
+    pub(super) fn new(enough: Enough, one_honest: usize) -> QuorumRead<T> {
+        QuorumRead { enough, one_honest, valid: Vec::new(), errors: Vec::new() }
     }
 
-    /// Adds an answer; one that has failed its check is `None`, and counts as silence. Returns
-    /// whether no more are needed.
+    /// Adds one replica's answer. An answer that has failed verification is passed as `Ok(None)`
+    /// and ignored.
+    ///
+    /// Returns whether the read is complete: there are enough valid answers, or so many replicas
+    /// have returned the same kind of error that one of them is honest.
     pub(crate) fn add(&mut self, answer: Result<Option<T>, RpcError>) -> bool {
         match answer {
             Ok(valid) => self.valid.extend(valid),
@@ -45,10 +49,13 @@ impl<T> Witnesses<T> {
         self.valid.len() >= if self.enough == Enough::Any { 1 } else { self.one_honest }
     }
 
-    /// The valid answer with the highest `rank`, or else the most frequent error.
+    /// Returns the valid answer with the highest `rank`. If there is none, returns the most
+    /// frequent error.
     ///
-    /// Too few valid answers stand only if no replica has asked for patience, or a liar would win
-    /// by answering early.
+    /// If there are fewer valid answers than required, the best one is normally still returned. The
+    /// exception is when some replica has asked us to try again later: then the result is an error.
+    /// Without this exception, a Byzantine replica could decide the result by answering before the
+    /// honest ones are ready.
     pub(crate) fn best<K: Ord>(mut self, rank: impl Fn(&T) -> K) -> Result<T, RpcError> {
         if !self.has_enough() && self.errors.iter().any(|error| DELAYS.contains(&error.kind)) {
             self.valid.clear();
@@ -70,13 +77,13 @@ mod tests {
 
     type Answer = Result<Option<u8>, ErrorKind>;
 
-    /// The index of the last answer that a triad's witnesses need, and their result.
+    /// The index of the last answer that a quorum read in a triad needs, and the result.
     fn weigh(enough: Enough, answers: &[Answer]) -> (Option<usize>, Result<u8, ErrorKind>) {
-        let mut witnesses = Witnesses::new(enough, 2);
+        let mut read = QuorumRead::new(enough, 2);
         let last = answers
             .iter()
-            .position(|answer| witnesses.add(answer.map_err(|kind| RpcError::new(kind, ""))));
-        (last, witnesses.best(|epoch| *epoch).map_err(|error| error.kind))
+            .position(|answer| read.add(answer.map_err(|kind| RpcError::new(kind, ""))));
+        (last, read.best(|epoch| *epoch).map_err(|error| error.kind))
     }
 
     #[test]
@@ -106,7 +113,7 @@ mod tests {
 
     #[test]
     fn two_liars_of_nine_are_not_enough() {
-        let mut witnesses = Witnesses::new(Enough::OneHonest, 3);
-        assert_eq!([1, 1, 7].map(|epoch| witnesses.add(Ok(Some(epoch)))), [false, false, true]);
+        let mut read = QuorumRead::new(Enough::OneHonest, 3);
+        assert_eq!([1, 1, 7].map(|epoch| read.add(Ok(Some(epoch)))), [false, false, true]);
     }
 }

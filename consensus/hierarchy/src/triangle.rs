@@ -1,4 +1,8 @@
-//! The headers of a replica's own triad: the part of a cut that it sees for itself.
+//! The recent headers of the three shards in a replica's own triangle.
+//!
+//! A replica receives certified headers only from these shards. It sees the rest of the global cut
+//! as summaries. A shard is *open* in a round as long as a newer header of that shard could still
+//! turn out to belong to the round.
 
 use crate::summary::Summary;
 use smt_consensus::Network;
@@ -7,20 +11,21 @@ use smt_types::hierarchy::is_ahead;
 use smt_types::{Bounded, Epoch, ShardAddress};
 use std::collections::BTreeMap;
 
-/// Headers kept of one shard: eight epochs a round, and as many rounds.
+/// The number of headers kept per shard, which covers eight rounds of up to eight epochs each.
 const KEPT: usize = 64;
 
-/// Headers of three shards (of one, where there is no more), by epoch. Those of epoch 0 have no
-/// signatures.
+/// The headers of each of a triangle's three shards, by epoch. In a network with a single shard,
+/// only that shard's headers are kept. Headers of epoch 0 have no signatures.
 #[derive(Debug)]
-pub(super) struct Triad(BTreeMap<ShardAddress, BTreeMap<Epoch, Known>>);
+pub(super) struct TriangleHeaders(BTreeMap<ShardAddress, BTreeMap<Epoch, Known>>);
 
-/// A header, hashed when it came and not when a cut waits for it.
+/// A header with its summary. The summary is hashed on arrival, so that a cut does not wait for the
+/// hash.
 #[derive(Debug)]
 struct Known {
     certified: CertifiedHeader,
     summary: Summary,
-    /// When it came, if its stamp was far ahead then.
+    /// The arrival time, if the header's timestamp was far in the future when it arrived.
     arrived_us: Option<u64>,
 }
 
@@ -30,23 +35,23 @@ impl Known {
         Known { summary: Summary::of(0, &certified.header), certified, arrived_us }
     }
 
-    /// The time from which it belongs to cuts.
+    /// Returns the time from which the header belongs to global cuts.
     fn since_us(&self) -> u64 {
         self.arrived_us.unwrap_or(self.summary.dense.time_us)
     }
 }
 
-/// A shard in a cut.
+/// The headers that determine a shard's state in one global cut.
 pub(super) struct Standing<'a> {
-    /// Its newest header there.
+    /// The shard's newest header in the cut.
     known: &'a Known,
-    /// The one after it: it shows that nothing newer belongs there.
+    /// The following header, if known. It proves that no newer header belongs in the cut.
     next: Option<&'a Known>,
 }
 
 impl<'a> Standing<'a> {
-    /// The shard in round `number`. Open unless the stamps of this header and of the next one show
-    /// that it belongs there.
+    /// Returns the shard's summary in round `number`. The shard is open unless the timestamps of
+    /// this header and the next one prove that this is the right header for the round.
     pub(super) fn summary(&self, number: u64) -> Summary {
         let is_closed = self.known.arrived_us.is_none()
             && self.next.is_some_and(|next| next.arrived_us.is_none());
@@ -58,7 +63,8 @@ impl<'a> Standing<'a> {
         self.next.is_none().then(|| self.known.since_us())
     }
 
-    /// What shows it to others. Nobody has signed the header of genesis, and everybody knows it.
+    /// Returns the headers that prove the shard's state to another replica. The genesis header is
+    /// left out, because it is unsigned and every replica has it.
     pub(super) fn headers(self) -> impl Iterator<Item = &'a CertifiedHeader> {
         let headers =
             [Some(self.known), self.next].into_iter().flatten().map(|known| &known.certified);
@@ -66,9 +72,9 @@ impl<'a> Standing<'a> {
     }
 }
 
-impl Triad {
-    /// The triad of `shard` at genesis.
-    pub(super) fn new(network: &Network, shard: &ShardAddress) -> Triad {
+impl TriangleHeaders {
+    /// Starts with the genesis headers of the triangle that contains `shard`.
+    pub(super) fn new(network: &Network, shard: &ShardAddress) -> TriangleHeaders {
         let headers = network.genesis_headers_in(shard.parent().unwrap_or(*shard)).iter();
         let known = headers.map(|header| {
             let (header, changes) = (header.clone(), LinkChanges::default());
@@ -78,11 +84,12 @@ impl Triad {
                 BTreeMap::from([(certified.header.epoch, Known::new(certified, u64::MAX))]),
             )
         });
-        Triad(known.collect())
+        TriangleHeaders(known.collect())
     }
 
-    /// Takes a header; false if it is of another triad, known, or older than all that are kept.
-    pub(super) fn take(&mut self, now: u64, certified: CertifiedHeader) -> bool {
+    /// Stores a header. Returns `false` if it belongs to another triangle, is already known, or is
+    /// older than all headers that are kept.
+    pub(super) fn insert(&mut self, now: u64, certified: CertifiedHeader) -> bool {
         let Some(headers) = self.0.get_mut(&certified.header.shard) else { return false };
         let epoch = certified.header.epoch;
         if headers.contains_key(&epoch)
@@ -97,15 +104,15 @@ impl Triad {
         true
     }
 
-    /// With what a shard stands in the cut of all headers up to `end_us`. `None` if all that are
-    /// kept are later.
-    pub(super) fn stands(&self, shard: &ShardAddress, end_us: u64) -> Option<Standing<'_>> {
+    /// Finds a shard's newest header up to `end_us`, and the header after it. Returns `None` if all
+    /// headers that are kept are later.
+    pub(super) fn standing_at(&self, shard: &ShardAddress, end_us: u64) -> Option<Standing<'_>> {
         let headers = self.0.get(shard)?;
         let (epoch, known) = headers.iter().rev().find(|(_, known)| known.since_us() <= end_us)?;
         Some(Standing { known, next: headers.get(&Epoch(epoch.0.saturating_add(1))) })
     }
 
-    /// The shard in round `number` with the oldest header that is kept.
+    /// Returns a summary of the shard for round `number`, made from the oldest header that is kept.
     pub(super) fn oldest(&self, shard: &ShardAddress, number: u64) -> Option<Summary> {
         let (_, known) = self.0.get(shard)?.first_key_value()?;
         Some(Standing { known, next: None }.summary(number))

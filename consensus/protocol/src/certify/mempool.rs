@@ -1,4 +1,8 @@
-//! The gateway's queue: payments by payer and seq, and the payers that may have something to batch.
+//! The gateway's mempool: the payments that it has admitted and not yet applied, by payer and seq.
+//!
+//! A payment is *held* while it cannot be batched because an earlier seq or its funds are missing.
+//! Held payments have a limit of their own, so that they cannot crowd out the others. The *line* is
+//! the queue of payers that may have something to batch.
 
 use crate::table::Table;
 use crate::timeouts::{RoundTrip, Wait};
@@ -6,37 +10,38 @@ use smallvec::SmallVec;
 use smt_types::{Address, PaymentId, Seq, SignedPayment, Slot};
 use std::collections::VecDeque;
 
-/// A payment in the gateway's queue.
+/// A payment in the mempool.
 #[derive(Clone, Debug)]
 pub(crate) struct Pending {
     pub(crate) payment: SignedPayment,
     pub(crate) id: PaymentId,
-    /// When it came, or was last seen behind other payments of its payer.
+    /// When the payment arrived, or was last found waiting behind other payments of its payer.
     pub(crate) since: u64,
-    /// Not batched again before this time.
+    /// The earliest time at which the payment may be batched again.
     pub(crate) not_before: u64,
     pub(crate) tries: u32,
-    /// In a batch of ours whose vote is open.
+    /// Whether the payment is in one of our batches that is still collecting votes.
     pub(crate) in_batch: bool,
-    /// An earlier seq or its funds are missing. Nobody waits behind it.
+    /// Whether an earlier seq or the funds are missing. A held payment does not delay other payers.
     pub(crate) held: bool,
-    /// It came behind payments that could go, but its payer's queue has stopped before it. It
-    /// counts as held.
+    /// Whether the payment was not held when it was admitted, but an earlier payment of its payer
+    /// has stalled since. The payment then counts as held.
     pub(crate) is_stuck: bool,
 }
 
 impl Pending {
-    /// What it adds to the number of held payments.
+    /// Returns 1 if the payment counts as held, and otherwise 0.
     fn as_held(&self) -> usize {
         usize::from(self.held || self.is_stuck)
     }
 }
 
-/// One payer's payments, ascending by seq; few, and mostly added at the end.
+/// One payer's payments, in ascending order of seq. There are usually few, and most are added at
+/// the end.
 #[derive(Clone, Debug, Default)]
 struct Queue {
     waiting: SmallVec<[(Seq, Pending); 1]>,
-    /// Its payer is in the line.
+    /// Whether the payer is in the line.
     in_line: bool,
 }
 
@@ -46,35 +51,38 @@ impl Queue {
     }
 }
 
-/// Payments that find room whatever the rate has been.
+/// The number of payments that the mempool admits however slowly it has been draining.
 pub const ROOM_MIN: usize = 1_024;
 
-/// Payments that find room where the queue was empty a moment ago: nobody waits behind them yet.
+/// The number of payments that the mempool admits in a burst, if it was empty a moment ago. Such a
+/// burst does not delay anybody yet.
 pub const BURST_MAX: usize = 8_192;
 
-/// Payments beyond its room that a full queue takes from payers who have not paid lately.
+/// The number of extra payments that a full mempool admits from payers who have not paid recently.
+/// These extra places are called the reserve.
 pub const RESERVE: usize = 256;
 
-/// Length of the windows in which a [`Rate`] counts, microseconds.
+/// The length of the windows in which a [`Rate`] counts, in microseconds.
 const WINDOW_US: u64 = 100_000;
 
-/// How many payments a second, as the last few tenths of a second in which there were any show it.
+/// A moving average of payments per second, over the last few tenths of a second up to the newest
+/// payment.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Rate {
-    /// Number of the window that is being counted.
+    /// The number of the current window.
     window: u64,
     counted: u64,
-    /// Payments a second before it.
+    /// The payments per second before the current window.
     rate: u64,
 }
 
 impl Rate {
-    /// One more payment.
+    /// Counts one payment.
     pub(crate) fn count(&mut self, now: u64) {
         let window = now / WINDOW_US;
         if window != self.window {
-            // Half of what was known, half of what is new; windows in which nothing came halve it
-            // each.
+            // Average the old rate with that of the finished window, and halve the result for each
+            // empty window since.
             let gone = u32::try_from(window.saturating_sub(self.window).saturating_sub(1))
                 .unwrap_or(u32::MAX);
             let seen = self.counted.saturating_mul(1_000_000 / WINDOW_US);
@@ -89,50 +97,55 @@ impl Rate {
     }
 }
 
-/// The queue of one gateway.
+/// The mempool of one gateway.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Pool {
-    /// Payments that have come since the last batch.
+pub(crate) struct Mempool {
+    /// The number of payments that have arrived since the last batch and are not held.
     pub(crate) fresh: usize,
-    /// Payments that left the queue because they are applied.
+    /// The rate at which payments leave the mempool because their slots are applied.
     pub(crate) departures: Rate,
-    /// The committee's. The queue also holds the payments whose votes are on their way.
+    /// The committee's round trip. It affects the capacity, because payments stay in the mempool
+    /// while their votes are in flight.
     pub(crate) round_trip: RoundTrip,
     payers: Table<Address, Queue>,
     payments: usize,
-    /// Of these, how many are held.
+    /// The number of payments that count as held.
     held: usize,
-    /// When the queue was last empty but for held payments, and when the newest came.
+    /// Two times: when the mempool last contained nothing but held payments, and when the newest
+    /// payment arrived. Their difference is how long the mempool has been busy.
     busy: (u64, u64),
-    /// Payers to look at, first come first served.
+    /// The payers that may have something to batch, first come, first served.
     line: VecDeque<Address>,
-    /// When the first wait of each payment ends, ascending, since all wait equally long. May name
-    /// payments that are gone.
+    /// When each payment's *initial wait* ends, after which the gateway first checks whether to
+    /// retry it or give it up. The times ascend, because all payments wait equally long. Some of
+    /// these payments may have left the mempool already.
     waits: VecDeque<(u64, Slot)>,
 }
 
-impl Pool {
-    /// Payments that may still come in, where the queue may hold `max` at most. At the rate at
-    /// which payments leave, the queue must be empty within [`Wait::Queue`]: a longer one only
-    /// makes everybody late (Nichols and Jacobson, "Controlling Queue Delay", ACM Queue 2012).
+impl Mempool {
+    /// Returns how many more payments the mempool admits, given its hard limit `max`. It admits
+    /// only as many as can drain within [`Wait::Queue`] at the current rate, because a longer queue
+    /// only delays everybody (Nichols and Jacobson, "Controlling Queue Delay", ACM Queue 2012).
     pub(crate) fn room(&self, max: usize) -> usize {
         self.room_beyond(max, 0)
     }
 
-    /// Whether a payer who has nothing in the queue finds a place in the reserve.
+    /// Returns whether the payer may use the reserve: it has no payment in the mempool, and the
+    /// reserve is not full.
     pub(crate) fn has_reserve_for(&self, payer: &Address, max: usize) -> bool {
         self.payers.get(payer).is_none_or(|queue| queue.waiting.is_empty())
             && self.room_beyond(max, RESERVE) > 0
     }
 
-    /// Whether another held payment finds a place. They may never pay a fee, so they get only half
-    /// of `max`.
+    /// Returns whether there is room for another held payment. Held payments may never pay a fee,
+    /// so they get only half of `max`.
     pub(crate) fn may_hold(&self, max: usize) -> bool {
         self.held < max / 2
     }
 
-    /// A payer's queue cannot go on at `slot`, so its payments from there on count as held. Returns
-    /// those that find no place as such.
+    /// Marks a payer's payments from `slot` on as held, because its queue has stalled there.
+    /// Returns the slots of those that exceed the limit on held payments, for the caller to give
+    /// up.
     pub(crate) fn stop_at(&mut self, slot: &Slot, max: usize) -> Vec<Slot> {
         let Some(queue) = self.payers.get_mut(&slot.payer) else { return Vec::new() };
         let first = queue.position(slot.seq).unwrap_or_else(|behind| behind);
@@ -149,11 +162,13 @@ impl Pool {
         surplus
     }
 
+    /// Returns how many more payments fit if the limits are raised by `more`.
     fn room_beyond(&self, max: usize, more: usize) -> usize {
         let wait_us = self.round_trip.wait_us(Wait::Queue);
         let soon = self.departures.per_second().saturating_mul(wait_us) / 1_000_000;
-        // Held payments keep nobody waiting. They have only a part of `max`, and cannot shut out
-        // what could go at once.
+        // There are two limits. The first depends on how fast the mempool drains, and ignores held
+        // payments because they delay nobody. The second is `max`, which counts all payments. Held
+        // payments may use only part of `max`, so they cannot shut out payments that are ready.
         let moving = self.payments.saturating_sub(self.held);
         let (since, newest) = self.busy;
         let least = if moving == 0 || newest.saturating_sub(since) < wait_us {
@@ -168,7 +183,7 @@ impl Pool {
             .min(max.saturating_add(more).saturating_sub(self.payments))
     }
 
-    /// Number of payments.
+    /// Returns the number of payments.
     pub(crate) fn len(&self) -> usize {
         self.payments
     }
@@ -188,8 +203,8 @@ impl Pool {
         queue.waiting.get_mut(at).map(|(_, pending)| pending)
     }
 
-    /// Adds a payment at a slot that has none; its first wait ends at `wait_until`, which never
-    /// goes back.
+    /// Adds a payment at a free slot. Its initial wait ends at `wait_until`, which must not be
+    /// earlier than that of any previous call.
     pub(crate) fn insert(&mut self, slot: Slot, pending: Pending, wait_until: u64) {
         if self.payments == self.held {
             self.busy.0 = pending.since;
@@ -212,9 +227,15 @@ impl Pool {
         self.waits.push_back((wait_until, slot));
     }
 
-    /// Notes whether a payment is held, and whether it is behind others of its payer. Returns since
-    /// when it is not behind others.
-    pub(crate) fn look(&mut self, slot: &Slot, held: bool, is_behind: bool, now: u64) -> u64 {
+    /// Updates whether a payment is held, and restarts its waiting time if it `is_behind` other
+    /// payments of its payer. Returns when its waiting time began.
+    pub(crate) fn update_held(
+        &mut self,
+        slot: &Slot,
+        held: bool,
+        is_behind: bool,
+        now: u64,
+    ) -> u64 {
         let Some(pending) = self.get_mut(slot) else { return now };
         let before = pending.as_held();
         pending.held = held;
@@ -262,12 +283,13 @@ impl Pool {
         Some(payer)
     }
 
-    /// When the first of the waits ends.
+    /// Returns when the earliest initial wait ends.
     pub(crate) fn first_wait(&self) -> Option<u64> {
         self.waits.front().map(|(at, _)| *at)
     }
 
-    /// A payment whose first wait is over at `now`.
+    /// Pops the slot of a payment whose initial wait has ended by `now`. The payment may have left
+    /// the mempool already.
     pub(crate) fn waited(&mut self, now: u64) -> Option<Slot> {
         let (at, _) = self.waits.front()?;
         if *at > now {
@@ -276,7 +298,7 @@ impl Pool {
         self.waits.pop_front().map(|(_, slot)| slot)
     }
 
-    /// Visits all payments, in no order: for answers that are sorted afterwards.
+    /// Visits all payments in arbitrary order, so callers must sort their results.
     pub(crate) fn for_each(&self, mut visit: impl FnMut(&Pending)) {
         self.payers.for_each(|queue| queue.waiting.iter().for_each(|(_, pending)| visit(pending)));
     }
@@ -292,7 +314,7 @@ mod tests {
     const WAIT_US: u64 = 250_000;
 
     /// Payments that come at `now`.
-    fn fill(pool: &mut Pool, count: u64, held: bool, now: u64) {
+    fn fill(mempool: &mut Mempool, count: u64, held: bool, now: u64) {
         let key = SecretKey::from_seed([u8::from(held) + 1; 32]);
         for seq in 0..count {
             let body =
@@ -300,7 +322,7 @@ mod tests {
             let (slot, id) = (body.slot(), body.id());
             let payment = SignedPayment { payment: body, signature: smt_types::Signature([0; 64]) };
             let (since, not_before, tries, in_batch) = (now, 0, 0, false);
-            pool.insert(
+            mempool.insert(
                 slot,
                 Pending { payment, id, since, not_before, tries, in_batch, held, is_stuck: false },
                 0,
@@ -310,56 +332,56 @@ mod tests {
 
     #[test]
     fn what_is_held_takes_no_room_from_what_moves() {
-        let mut pool = Pool::default();
-        assert_eq!(pool.room(MAX), BURST_MAX);
-        fill(&mut pool, 1_024, true, 0);
+        let mut mempool = Mempool::default();
+        assert_eq!(mempool.room(MAX), BURST_MAX);
+        fill(&mut mempool, 1_024, true, 0);
         assert_eq!(
-            pool.room(MAX),
+            mempool.room(MAX),
             BURST_MAX,
             "payments that wait for an earlier seq shut nobody out"
         );
-        fill(&mut pool, 23, false, 0);
-        assert_eq!(pool.room(MAX), BURST_MAX - 23, "nobody waits behind them yet");
-        fill(&mut pool, 24, false, WAIT_US);
-        assert_eq!(pool.room(MAX), ROOM_MIN - 24);
-        assert_eq!(pool.room(1_050), 2, "held or not, there are no more than so many");
+        fill(&mut mempool, 23, false, 0);
+        assert_eq!(mempool.room(MAX), BURST_MAX - 23, "nobody waits behind them yet");
+        fill(&mut mempool, 24, false, WAIT_US);
+        assert_eq!(mempool.room(MAX), ROOM_MIN - 24);
+        assert_eq!(mempool.room(1_050), 2, "held or not, there are no more than so many");
         let first = SecretKey::from_seed([2; 32]).public().address();
-        assert!(pool.remove(&Slot { payer: first, seq: Seq(0) }).unwrap().held);
-        assert_eq!((pool.room(MAX), pool.room(1_050)), (ROOM_MIN - 24, 3));
+        assert!(mempool.remove(&Slot { payer: first, seq: Seq(0) }).unwrap().held);
+        assert_eq!((mempool.room(MAX), mempool.room(1_050)), (ROOM_MIN - 24, 3));
     }
 
     #[test]
     fn a_full_queue_has_a_reserve_for_other_payers() {
-        let (mut pool, other) = (Pool::default(), Address([9; 32]));
-        fill(&mut pool, 100, true, 0);
+        let (mut mempool, other) = (Mempool::default(), Address([9; 32]));
+        fill(&mut mempool, 100, true, 0);
         let flooder = SecretKey::from_seed([2; 32]).public().address();
         assert_eq!(
             (
-                pool.room(100),
-                pool.has_reserve_for(&flooder, 100),
-                pool.has_reserve_for(&other, 100)
+                mempool.room(100),
+                mempool.has_reserve_for(&flooder, 100),
+                mempool.has_reserve_for(&other, 100)
             ),
             (0, false, true)
         );
-        fill(&mut pool, RESERVE as u64, false, 0);
-        assert!(!pool.has_reserve_for(&other, 100));
+        fill(&mut mempool, RESERVE as u64, false, 0);
+        assert!(!mempool.has_reserve_for(&other, 100));
     }
 
     #[test]
     fn room_follows_the_rate_at_which_payments_leave() {
-        let mut pool = Pool::default();
-        fill(&mut pool, 1, false, 0);
-        fill(&mut pool, 2, false, WAIT_US);
+        let mut mempool = Mempool::default();
+        fill(&mut mempool, 1, false, 0);
+        fill(&mut mempool, 2, false, WAIT_US);
         // 20,000 a second for a second.
         for n in 0..20_000 {
-            pool.departures.count(n * 50);
+            mempool.departures.count(n * 50);
         }
-        let room = pool.room(MAX);
+        let room = mempool.room(MAX);
         assert!((3_998..=4_998).contains(&room), "{room} is a quarter of a second's worth");
         // Ten a second, for a while.
         for n in 0..30 {
-            pool.departures.count(2_000_000 + n * 100_000);
+            mempool.departures.count(2_000_000 + n * 100_000);
         }
-        assert_eq!(pool.room(MAX), ROOM_MIN - 2);
+        assert_eq!(mempool.room(MAX), ROOM_MIN - 2);
     }
 }
