@@ -10,9 +10,21 @@ import { join } from "node:path";
 // Throws with the compiler's words where it fails.
 export function circom(modules, folder, file, level, out, { symbols = true } = {}) {
   mkdirSync(join(folder, out), { recursive: true });
-  const options = ["--r1cs", "--wasm", ...(symbols ? ["--sym"] : []), `--${level}`, "--prime", "bn128", "-o", out];
+  const options = [
+    "--r1cs",
+    "--wasm",
+    ...(symbols ? ["--sym"] : []),
+    `--${level}`,
+    "--prime",
+    "bn128",
+    "-o",
+    out,
+  ];
   try {
-    execFileSync(process.execPath, [join(modules, "circom2/cli.js"), file, ...options], { cwd: folder, stdio: "pipe" });
+    execFileSync(process.execPath, [join(modules, "circom2/cli.js"), file, ...options], {
+      cwd: folder,
+      stdio: "pipe",
+    });
   } catch (error) {
     throw new Error(`${file}: circom fails\n${error.stdout}${error.stderr}`);
   }
@@ -25,16 +37,20 @@ export const sha = (data) => createHash("sha256").update(data).digest("hex");
 export function stampOf(modules, folder, name) {
   const { version } = JSON.parse(readFileSync(join(modules, "circom2/package.json"), "utf8"));
   const main = readFileSync(join(folder, "main", `${name}.circom`), "utf8");
-  const includes = (text) => [...text.matchAll(/^include "(?:\.\.\/lib\/)?([^"/]+)";/gm)].map(([, file]) => file);
+  const includes = (text) =>
+    [...text.matchAll(/^include "(?:\.\.\/lib\/)?([^"/]+)";/gm)].map(([, file]) => file);
   const library = (file) => readFileSync(join(folder, "lib", file), "utf8");
   // Iteration over a set also visits what is added meanwhile.
   const files = new Set(includes(main));
   for (const file of files) for (const other of includes(library(file))) files.add(other);
-  return sha([version, main, ...[...files].sort().map((file) => file + sha(library(file)))].join("\n"));
+  return sha(
+    [version, main, ...[...files].sort().map((file) => file + sha(library(file)))].join("\n"),
+  );
 }
 
 // The file in which compile.mjs keeps the stamp of an instance that it has compiled.
 export const stampFile = (folder, name) => join(folder, "out", `${name}.stamp`);
 
 // Whether compile.mjs has compiled this instance from sources with this stamp.
-export const isCompiled = (folder, name, stamp) => existsSync(stampFile(folder, name)) && readFileSync(stampFile(folder, name), "utf8") === stamp;
+export const isCompiled = (folder, name, stamp) =>
+  existsSync(stampFile(folder, name)) && readFileSync(stampFile(folder, name), "utf8") === stamp;

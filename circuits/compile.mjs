@@ -38,8 +38,11 @@ for (const [i, name] of names.entries()) {
   const file = join(build, "out", `${name}.r1cs`);
   instances[name] = { constraints: constraints(file), r1cs: sha(readFileSync(file)) };
 }
-const stale = PACKED.filter((name) => !packed(name, join(build, "out", `${name}.r1cs`), write === "--write"));
-const text = JSON.stringify({ compiler: `circom2 ${version} --O1 --prime bn128`, instances }, null, 1) + "\n";
+const stale = PACKED.filter(
+  (name) => !packed(name, join(build, "out", `${name}.r1cs`), write === "--write"),
+);
+const text =
+  JSON.stringify({ compiler: `circom2 ${version} --O1 --prime bn128`, instances }, null, 1) + "\n";
 const file = join(home, "hashes.json");
 if (write === "--write") {
   writeFileSync(file, text);
@@ -47,7 +50,8 @@ if (write === "--write") {
 } else {
   const kept = existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : { instances: {} };
   const differing = [];
-  const show = (instance) => (instance ? `${instance.constraints} constraints, ${instance.r1cs}` : "none");
+  const show = (instance) =>
+    instance ? `${instance.constraints} constraints, ${instance.r1cs}` : "none";
   if (kept.compiler !== JSON.parse(text).compiler) differing.push(`compiler: ${kept.compiler}`);
   for (const name of new Set([...names, ...Object.keys(kept.instances)])) {
     const [was, is] = [kept.instances[name], instances[name]];
@@ -55,7 +59,8 @@ if (write === "--write") {
       differing.push(`${name}: ${show(is)}; committed: ${show(was)}`);
     }
   }
-  for (const name of stale) differing.push(`vectors/${name}.r1cs.br: other constraints than compiled`);
+  for (const name of stale)
+    differing.push(`vectors/${name}.r1cs.br: other constraints than compiled`);
   for (const line of differing) process.stderr.write(`differs: ${line}\n`);
   if (differing.length > 0) process.exit(1);
   process.stderr.write(`${names.length} instances are what hashes.json says\n`);

@@ -27,11 +27,19 @@ function put(all, key, value) {
 }
 
 const found = new Map();
-for (const { ruleId, message, locations } of JSON.parse(readFileSync(process.argv[2], "utf8")).runs[0].results) {
+for (const { ruleId, message, locations } of JSON.parse(readFileSync(process.argv[2], "utf8"))
+  .runs[0].results) {
   const { artifactLocation, region } = locations[0].physicalLocation;
-  const [file, text] = [basename(artifactLocation.uri), line(artifactLocation.uri, region.startLine)];
+  const [file, text] = [
+    basename(artifactLocation.uri),
+    line(artifactLocation.uri, region.startLine),
+  ];
   const about = locations[0].message.text || message.text;
-  put(found, [ruleId, file, text].join("\t"), `${ruleId} ${file}:${region.startLine}: ${text}\n    ${message.text} ${about}`);
+  put(
+    found,
+    [ruleId, file, text].join("\t"),
+    `${ruleId} ${file}:${region.startLine}: ${text}\n    ${message.text} ${about}`,
+  );
 }
 const answers = JSON.parse(readFileSync(join(home, "findings.json"), "utf8"));
 const answered = new Map();
@@ -41,6 +49,7 @@ for (const { rule, file, lines, why } of answers) {
 const open = [...found].filter(([key]) => !answered.has(key));
 const stale = [...answered.keys()].filter((key) => !found.has(key));
 for (const [, text] of open) process.stderr.write(`no answer: ${text}\n`);
-for (const key of stale) process.stderr.write(`answered, but not found: ${key.replaceAll("\t", " ")}\n`);
+for (const key of stale)
+  process.stderr.write(`answered, but not found: ${key.replaceAll("\t", " ")}\n`);
 if (open.length + stale.length > 0) process.exit(1);
 process.stderr.write(`${found.size} findings, all answered in findings.json\n`);

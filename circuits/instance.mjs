@@ -21,13 +21,15 @@ if (!want) {
   process.exit(1);
 }
 const [constraints, program] = ["r1cs", "wasm"].map((kind) => join(out, `${name}.${kind}`));
-if (existsSync(program) && existsSync(constraints) && sha(readFileSync(constraints)) === want.r1cs) process.exit(0);
+if (existsSync(program) && existsSync(constraints) && sha(readFileSync(constraints)) === want.r1cs)
+  process.exit(0);
 if (look === "--look") process.exit(1);
 mkdirSync(out, { recursive: true });
 writeSources(scratch);
 const start = Date.now();
 if (isCompiled(build, name, stampOf(modules, scratch, name))) {
-  for (const file of [`${name}.r1cs`, `${name}_js`]) cpSync(join(build, "out", file), join(scratch, "one", file), { recursive: true });
+  for (const file of [`${name}.r1cs`, `${name}_js`])
+    cpSync(join(build, "out", file), join(scratch, "one", file), { recursive: true });
 } else {
   process.stderr.write(`compiling ${name}, ${want.constraints} constraints; a few minutes, once\n`);
   circom(modules, scratch, `main/${name}.circom`, "O1", "one", { symbols: false });

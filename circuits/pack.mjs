@@ -14,7 +14,8 @@ const vectors = join(dirname(fileURLToPath(import.meta.url)), "vectors");
 // bytes for the same constraints, so only what is inside counts.
 export function packed(name, file, write) {
   const [kept, constraints] = [join(vectors, `${name}.r1cs.br`), readFileSync(file)];
-  if (existsSync(kept) && sha(brotliDecompressSync(readFileSync(kept))) === sha(constraints)) return true;
+  if (existsSync(kept) && sha(brotliDecompressSync(readFileSync(kept))) === sha(constraints))
+    return true;
   if (!write) return false;
   const params = {
     [constants.BROTLI_PARAM_QUALITY]: 11,

@@ -14,7 +14,10 @@ function writeStandIns(lib) {
   cpSync(join(home, "test/stand-in.circom"), join(lib, "stand-in.circom"));
   for (const name of ["step", "join"]) {
     const text = readFileSync(join(lib, `${name}.circom`), "utf8");
-    writeFileSync(join(lib, `${name}-stand-in.circom`), text.replace('include "proof.circom";', 'include "stand-in.circom";'));
+    writeFileSync(
+      join(lib, `${name}-stand-in.circom`),
+      text.replace('include "proof.circom";', 'include "stand-in.circom";'),
+    );
   }
 }
 
@@ -27,11 +30,15 @@ export function writeSources(build, faulty = {}) {
   }
   for (const [file, text] of Object.entries(faulty)) writeFileSync(join(build, "lib", file), text);
   writeStandIns(join(build, "lib"));
-  for (const [name, instance] of Object.entries(JSON.parse(readFileSync(join(home, "instances.json"), "utf8")))) {
+  for (const [name, instance] of Object.entries(
+    JSON.parse(readFileSync(join(home, "instances.json"), "utf8")),
+  )) {
     const inputs = instance.public ? ` {public [${instance.public.join(", ")}]}` : "";
     const text = `pragma circom 2.1.6;\n\ninclude "../lib/${instance.lib}.circom";\n\ncomponent main${inputs} = ${instance.main};\n`;
     // "wx" fails if main/ has an instance of the same name.
     writeFileSync(join(build, "main", `${name}.circom`), text, { flag: "wx" });
   }
-  return readdirSync(join(build, "main")).map((file) => basename(file, ".circom")).sort();
+  return readdirSync(join(build, "main"))
+    .map((file) => basename(file, ".circom"))
+    .sort();
 }

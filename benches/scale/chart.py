@@ -18,22 +18,38 @@ LABELS_APART = 16
 def svg(rows):
     """`rows`: those of `model.row`, by level."""
     parts, label_y = list(_axes()), 0
-    growth = {name: {level: row[name].value / rows[1][name].value for level, row in rows.items()} for name in LINES}
+    growth = {
+        name: {level: row[name].value / rows[1][name].value for level, row in rows.items()}
+        for name in LINES
+    }
     for name in sorted(LINES, key=lambda name: -growth[name][LEVELS[-1]]):
         (label, colour), last = LINES[name], growth[name][LEVELS[-1]]
         points = " ".join(f"{_x(level)},{_y(factor)}" for level, factor in growth[name].items())
-        parts.append(f'<polyline points="{points}" fill="none" stroke="{colour}" stroke-width="2"/>')
+        parts.append(
+            f'<polyline points="{points}" fill="none" stroke="{colour}" stroke-width="2"/>'
+        )
         for level, factor in growth[name].items():
             fill = colour if rows[level][name].mark == "M" else "#fff"
-            parts.append(f'<circle cx="{_x(level)}" cy="{_y(factor)}" r="3.5" fill="{fill}" stroke="{colour}" stroke-width="1.5"/>')
+            parts.append(
+                f'<circle cx="{_x(level)}" cy="{_y(factor)}" r="3.5" fill="{fill}" stroke="{colour}" stroke-width="1.5"/>'
+            )
         label_y = max(_y(last) + 4, label_y + LABELS_APART)
-        parts.append(_text(_x(LEVELS[-1]) + 12, label_y, f"{label} × {rounded(last)}", "start", colour))
+        parts.append(
+            _text(_x(LEVELS[-1]) + 12, label_y, f"{label} × {rounded(last)}", "start", colour)
+        )
     head = '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 720 400" font-family="system-ui, sans-serif" font-size="13">'
-    return "\n".join([head, '<rect width="720" height="400" rx="8" fill="#fff"/>', *parts, "</svg>\n"])
+    return "\n".join(
+        [head, '<rect width="720" height="400" rx="8" fill="#fff"/>', *parts, "</svg>\n"]
+    )
 
 
 def _axes():
-    yield _text(LEFT, 30, "Growth over a network of 3 shards. Filled points are measured, hollow ones derived.", "start")
+    yield _text(
+        LEFT,
+        30,
+        "Growth over a network of 3 shards. Filled points are measured, hollow ones derived.",
+        "start",
+    )
     for factor in (10**decade for decade in range(5)):
         yield f'<path d="M{LEFT} {_y(factor)}H{_x(LEVELS[-1])}" stroke="#d8dee4"/>'
         yield _text(LEFT - 10, _y(factor) + 4, f"× {factor:,}", "end")

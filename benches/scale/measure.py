@@ -21,11 +21,15 @@ SIMULATED_LEVELS = 6
 def simulator():
     """Fails unless the traffic agrees with its formula, and the honest replicas agree on the root."""
     say(f"simulating up to {3**SIMULATED_LEVELS} shards")
-    lines = subprocess.check_output([launcher.program().with_name("smt-sim"), "scale", str(SIMULATED_LEVELS)], text=True)
+    lines = subprocess.check_output(
+        [launcher.program().with_name("smt-sim"), "scale", str(SIMULATED_LEVELS)], text=True
+    )
     rows = {row.pop("shards"): row for row in map(json.loads, lines.splitlines())}
     for shards, row in rows.items():
         for name, ratio_max in ("healthy", 1.5), ("troubled", 3):
-            if (run := row[name]) and not (0.8 <= run["bytes"] / row["formula"] <= ratio_max and run["same"] >= 95):
+            if (run := row[name]) and not (
+                0.8 <= run["bytes"] / row["formula"] <= ratio_max and run["same"] >= 95
+            ):
                 sys.exit(f"the {name} hierarchy of {shards} shards misses its bounds: {row}")
     return rows
 
@@ -41,19 +45,29 @@ def start():
 def _idle(shards, epoch_s):
     """What a replica of a whole network without payments receives and computes in an epoch."""
     say(f"running {shards} shards with epochs of {epoch_s} s")
-    with launcher.Dev("--shards", shards, "--epoch-ms", 1000 * epoch_s, "--log", "error") as process:
+    with launcher.Dev(
+        "--shards", shards, "--epoch-ms", 1000 * epoch_s, "--log", "error"
+    ) as process:
         urls = process.urls
         sample, epochs = urls[:: 1 + len(urls) // 20], max(4, 20 // epoch_s)
         # Both readings are taken late in an epoch, when its work is done.
         time.sleep(2.9 * epoch_s - time.time() % epoch_s)
-        began, received, cpu_s = time.time(), sum(map(received_bytes, sample)), usage(process)["cpu_s"]
+        began, received, cpu_s = (
+            time.time(),
+            sum(map(received_bytes, sample)),
+            usage(process)["cpu_s"],
+        )
         time.sleep(max(0, began + epochs * epoch_s - time.time()))
         used = usage(process)
         received = sum(map(received_bytes, sample)) - received
         if call(urls[0], "smt_getGlobalCut")["open"]:
             sys.exit(f"this machine does not keep up with {shards} shards")
     cpu_ms = 1000 * (used["cpu_s"] - cpu_s) / len(urls) / epochs
-    return {"epoch_s": epoch_s, "bytes": received // len(sample) // epochs, "cpu_ms": round(cpu_ms, 1)}
+    return {
+        "epoch_s": epoch_s,
+        "bytes": received // len(sample) // epochs,
+        "cpu_ms": round(cpu_ms, 1),
+    }
 
 
 def _start(level):
@@ -62,15 +76,27 @@ def _start(level):
     # Only the first committee runs, and its three replicas have the first six ports.
     shard, ports = ".".join("0" * level), launcher.reserve_ports(6)
     with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
-        genesis, book, before = Path(folder, "genesis.bin"), Path(folder, "network.toml"), sum(os.times()[2:4])
-        launcher.smt("genesis", "--seed", 1, "--shards", 3**level, "--base-port", ports[0], "--out", folder)
+        genesis, book, before = (
+            Path(folder, "genesis.bin"),
+            Path(folder, "network.toml"),
+            sum(os.times()[2:4]),
+        )
+        launcher.smt(
+            "genesis", "--seed", 1, "--shards", 3**level, "--base-port", ports[0], "--out", folder
+        )
         found = {"founding_cpu_s": round(sum(os.times()[2:4]) - before, 1)}
         found |= {"genesis_bytes": genesis.stat().st_size, "book_bytes": book.stat().st_size}
         for index in range(3):
             launcher.smt("init", "--first-start", "--state", f"{folder}/{index}")
         run = ["run", "--genesis", genesis, "--address-book", book, "--log", "error"]
-        seats = (["--keys", f"{folder}/keys/{shard}-{index}.key", "--state", f"{folder}/{index}"] for index in range(3))
-        first, *_ = [stack.enter_context(launcher.start(*run, *seat, stdout=subprocess.PIPE)) for seat in seats]
+        seats = (
+            ["--keys", f"{folder}/keys/{shard}-{index}.key", "--state", f"{folder}/{index}"]
+            for index in range(3)
+        )
+        first, *_ = [
+            stack.enter_context(launcher.start(*run, *seat, stdout=subprocess.PIPE))
+            for seat in seats
+        ]
         url = first.ready()["rpc"]
         found["start_cpu_s"] = usage(first)["cpu_s"]
         launcher.wait_until_ready(url)
@@ -95,7 +121,11 @@ def call(url, method, **params):
 
 def received_bytes(url):
     metrics = launcher.metrics(url, seconds=launcher.LONG_SECONDS)
-    return [int(value) for name, value in metrics.items() if re.match(r'smt_network_bytes_total\{.*"received"', name)][0]
+    return [
+        int(value)
+        for name, value in metrics.items()
+        if re.match(r'smt_network_bytes_total\{.*"received"', name)
+    ][0]
 
 
 def say(text):

@@ -49,7 +49,11 @@ def hops(level):
 def payment_us(figures, level):
     """The CPU time of such a payment in all shards that it touches."""
     costs, crossing = figures["crossing"], 1 - 3**-level
-    return costs["local_us"] + crossing * (costs["payer_us"] + costs["payee_us"]) + (hops(level) - crossing) * costs["hop_us"]
+    return (
+        costs["local_us"]
+        + crossing * (costs["payer_us"] + costs["payee_us"])
+        + (hops(level) - crossing) * costs["hop_us"]
+    )
 
 
 def row(figures, level):
@@ -59,7 +63,11 @@ def row(figures, level):
     growth = heard(figures, shards).value / heard(figures, 27).value
 
     def idle(name):
-        return Figure(measured[name], "M") if measured else Figure(figures["idle"]["27"][name] * growth, "D")
+        return (
+            Figure(measured[name], "M")
+            if measured
+            else Figure(figures["idle"]["27"][name] * growth, "D")
+        )
 
     join_levels = max(0, level - SPAN)
     steps = 3**join_levels
@@ -70,16 +78,28 @@ def row(figures, level):
         "received, bytes/s": idle("bytes"),
         "CPU, ms/s": idle("cpu_ms"),
         "cores for proofs": Figure(proving_s / PROOF_INTERVAL_SECONDS, "D"),
-        "delay of a proof, s": Figure(proofs["step_s"] + join_levels * proofs["join_s"], "M" if level == SPAN else "D"),
+        "delay of a proof, s": Figure(
+            proofs["step_s"] + join_levels * proofs["join_s"], "M" if level == SPAN else "D"
+        ),
         "hops": Figure(hops(level), "D"),
-        "payments/s": Figure(shards * local_rate * figures["crossing"]["local_us"] / payment_us(figures, level), "D"),
+        "payments/s": Figure(
+            shards * local_rate * figures["crossing"]["local_us"] / payment_us(figures, level), "D"
+        ),
     }
 
 
 def formulas(figures):
     epochs = {f"epoch_{shards}": figures["idle"][shards]["epoch_s"] for shards in ("9", "27")}
-    costs = figures["crossing"] | {"crossing_us": figures["crossing"]["payer_us"] + figures["crossing"]["payee_us"]}
-    return FORMULAS.format(interval=PROOF_INTERVAL_SECONDS, **epochs, **costs, **figures["proofs"], **figures["payments"])
+    costs = figures["crossing"] | {
+        "crossing_us": figures["crossing"]["payer_us"] + figures["crossing"]["payee_us"]
+    }
+    return FORMULAS.format(
+        interval=PROOF_INTERVAL_SECONDS,
+        **epochs,
+        **costs,
+        **figures["proofs"],
+        **figures["payments"],
+    )
 
 
 def rounded(value):

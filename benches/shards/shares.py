@@ -41,8 +41,12 @@ class Shares(threading.Thread):
                 # The main thread reports a process that has ended.
                 with contextlib.suppress(OSError):
                     used_s = cpu_s(process)
-                    self.allowed_s[process] = allowed_s = min(allowed_s + self.share * (now - before), used_s + self.share * self.saved_s)
+                    self.allowed_s[process] = allowed_s = min(
+                        allowed_s + self.share * (now - before), used_s + self.share * self.saved_s
+                    )
                     if (used_s > allowed_s) != (process in stopped):
                         stopped ^= {process}
-                        os.kill(process.pid, signal.SIGSTOP if process in stopped else signal.SIGCONT)
+                        os.kill(
+                            process.pid, signal.SIGSTOP if process in stopped else signal.SIGCONT
+                        )
             before = now

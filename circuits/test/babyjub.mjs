@@ -1,7 +1,17 @@
 // babyjub.circom against the curve's definition: every kind of point, the borders of scalars, and forgeries.
 
 import {
-  BASE8, L, P, add, generator, mod, montgomery, multiply, negate, onCurve, torsion,
+  BASE8,
+  L,
+  P,
+  add,
+  generator,
+  mod,
+  montgomery,
+  multiply,
+  negate,
+  onCurve,
+  torsion,
 } from "./field.mjs";
 import { check, load, same, test } from "./harness.mjs";
 
@@ -13,7 +23,13 @@ test("OnCurve: the curve and nothing else", () => {
   for (const good of [...torsion(), BASE8, someKey(), add(someKey(), torsion()[1])]) {
     load("on-curve").pinned(point(good));
     const [x, y] = good;
-    for (const bad of [[x, y + 1n], [x + 1n, y], [y, x], [0n, 0n], [random.element(), random.element()]]) {
+    for (const bad of [
+      [x, y + 1n],
+      [x + 1n, y],
+      [y, x],
+      [0n, 0n],
+      [random.element(), random.element()],
+    ]) {
       if (onCurve(bad.map((value) => mod(value)))) continue;
       load("on-curve").refuses(point(bad));
       same(load("on-curve").solutions(point(bad)).length, 0, `on-curve ${bad}`);
@@ -29,7 +45,12 @@ test("EdwardsAdd, EdwardsDouble: all kinds of points, one solution each", () => 
       load("edwards-add").pinned(inputs);
       same(load("edwards-add").solutions(inputs), [add(one, two)], `${one} + ${two}`);
     }
-    const inputs = { x1: one[0], y1: one[1], squareX: mod(one[0] * one[0]), squareY: mod(one[1] * one[1]) };
+    const inputs = {
+      x1: one[0],
+      y1: one[1],
+      squareX: mod(one[0] * one[0]),
+      squareY: mod(one[1] * one[1]),
+    };
     load("edwards-double").pinned(inputs);
     same(load("edwards-double").solutions(inputs), [add(one, one)], `2 ${one}`);
   }
@@ -43,7 +64,13 @@ test("KeyTimesFour: keys of order l, 2 l, 4 l, 8 l; no others", () => {
     key.pinned({ ax: good[0], ay: good[1] });
     same(key.solutions({ ax: good[0], ay: good[1] }), [[...four, ...montgomery(four)]], "4 A");
     // A small order, and no point at all: no witness, whatever the hints.
-    for (const bad of [twist, [good[0], good[1] + 1n], [0n, 0n], [1n, 0n], [random.element(), random.element()]]) {
+    for (const bad of [
+      twist,
+      [good[0], good[1] + 1n],
+      [0n, 0n],
+      [1n, 0n],
+      [random.element(), random.element()],
+    ]) {
       key.refuses({ ax: bad[0], ay: bad[1] });
       same(key.solutions({ ax: bad[0], ay: bad[1] }).length, 0, `key ${bad}`);
     }
@@ -66,7 +93,8 @@ test("BaseTimes: scalars below l", () => {
     if (scalar >= L) continue;
     same(base.outputs({ scalar }), multiply(scalar, BASE8), `${scalar} B8`);
   }
-  for (const scalar of [0n, L - 1n, random.below(L)]) base.pinned({ scalar }, { idle: /ratio/, most: 60 });
+  for (const scalar of [0n, L - 1n, random.below(L)])
+    base.pinned({ scalar }, { idle: /ratio/, most: 60 });
 });
 
 test("BaseTimes: no scalar from l on", () => {
@@ -79,19 +107,37 @@ test("BaseTimes: no scalar from l on", () => {
   }
   for (const scalar of [1n << 251n, P - 1n, P - L, random.below(P - (1n << 251n)) + (1n << 251n)]) {
     base.refuses({ scalar });
-    check(base.forged({ scalar }, honest, (name) => digit(name, scalar)) > 0, `base-times takes ${scalar}`);
+    check(
+      base.forged({ scalar }, honest, (name) => digit(name, scalar)) > 0,
+      `base-times takes ${scalar}`,
+    );
   }
 });
 
 const LOW = 12n * L - (1n << 254n);
-const challenges = [4n, 5n, 1n << 10n, (1n << 10n) + 1n, P - 1n, P - 2n, L + 999n, L - 999n, 8n * L - P, P >> 1n];
+const challenges = [
+  4n,
+  5n,
+  1n << 10n,
+  (1n << 10n) + 1n,
+  P - 1n,
+  P - 2n,
+  L + 999n,
+  L - 999n,
+  8n * L - P,
+  P >> 1n,
+];
 
 // Where there is no witness, as the template's header says it: for a point of order l, and of order 2 l (then fewer).
 function isUndefined(challenge, twice = false) {
   const number = challenge + 12n * L;
   for (let i = 0n; i < 254n; i++) {
     const rest = (number >> i) % L;
-    if ((rest === (L - 1n) / 2n && (i === 0n || !twice)) || (i > 0n && (rest === 0n || rest === L - 1n))) return true;
+    if (
+      (rest === (L - 1n) / 2n && (i === 0n || !twice)) ||
+      (i > 0n && (rest === 0n || rest === L - 1n))
+    )
+      return true;
   }
   return false;
 }
@@ -142,7 +188,8 @@ for (const twice of [false, true]) {
     for (let k = 1n; k < 42n; k++) {
       for (let i = 0n; i < 7n; i++) {
         for (const offset of [-1n, 0n, 1n]) {
-          for (let low = 0n; low < 1n << i; low++) near.add((((k * L) / 2n + offset) << i) + low - 12n * L);
+          for (let low = 0n; low < 1n << i; low++)
+            near.add((((k * L) / 2n + offset) << i) + low - 12n * L);
         }
       }
     }

@@ -9,13 +9,26 @@ const small = (count) => [...Array(count).keys()].map(BigInt);
 
 test("Range: exactly the numbers below 2^n have a witness, and one", () => {
   for (const value of [...small(140), ...NEAR, ...elements(20, 1)]) {
-    same(load("range-6").solutions({ in: value }).length, value < 64n ? 1 : 0, `range-6 of ${value}`);
-    same(load("range-1").solutions({ in: value }).length, value < 2n ? 1 : 0, `range-1 of ${value}`);
+    same(
+      load("range-6").solutions({ in: value }).length,
+      value < 64n ? 1 : 0,
+      `range-6 of ${value}`,
+    );
+    same(
+      load("range-1").solutions({ in: value }).length,
+      value < 2n ? 1 : 0,
+      `range-1 of ${value}`,
+    );
   }
   for (const n of [64, 253]) {
     const range = load(`range-${n}`);
     for (const value of borders(n)) range.pinned({ in: value });
-    for (const value of [1n << BigInt(n), (1n << BigInt(n)) + 1n, P - 1n, P - (1n << BigInt(n - 1))]) {
+    for (const value of [
+      1n << BigInt(n),
+      (1n << BigInt(n)) + 1n,
+      P - 1n,
+      P - (1n << BigInt(n - 1)),
+    ]) {
       range.refuses({ in: value });
       // The value's own bits, and those of its difference from p.
       for (const bits of [value, P - value]) {
@@ -28,13 +41,22 @@ test("Range: exactly the numbers below 2^n have a witness, and one", () => {
 
 test("ToBits: the bits, and no others", () => {
   for (const value of [...small(140), ...NEAR, ...elements(20, 2)]) {
-    same(load("to-bits-6").solutions({ in: value }), value < 64n ? [bitsOf(value, 6)] : [], `to-bits-6 of ${value}`);
+    same(
+      load("to-bits-6").solutions({ in: value }),
+      value < 64n ? [bitsOf(value, 6)] : [],
+      `to-bits-6 of ${value}`,
+    );
   }
   for (const value of borders(253)) {
-    same(load("to-bits-253").pinned({ in: value }).slice(1, 254), bitsOf(value, 253), `bits of ${value}`);
+    same(
+      load("to-bits-253").pinned({ in: value }).slice(1, 254),
+      bitsOf(value, 253),
+      `bits of ${value}`,
+    );
   }
   load("to-bits-253").refuses({ in: 1n << 253n });
-  for (const value of small(64)) same(load("from-bits-6").outputs({ in: bitsOf(value, 6) }), [value], "from-bits-6");
+  for (const value of small(64))
+    same(load("from-bits-6").outputs({ in: bitsOf(value, 6) }), [value], "from-bits-6");
   load("from-bits-6").pinned({ in: [1, 0, 1, 1, 0, 1] });
 });
 
@@ -77,13 +99,21 @@ test("IsZero, IsEqual, NotZero, Choose", () => {
     load("is-zero").pinned({ in: value }, zero ? { idle: /inverse/ } : {});
     for (const other of [value, value + 1n, 0n]) {
       const equal = (other - value) % P === 0n;
-      same(load("is-equal").solutions({ a: value, b: other }), [[equal ? 1n : 0n]], `is-equal of ${value}, ${other}`);
+      same(
+        load("is-equal").solutions({ a: value, b: other }),
+        [[equal ? 1n : 0n]],
+        `is-equal of ${value}, ${other}`,
+      );
     }
     same(load("not-zero").solutions({ in: value }).length, zero ? 0 : 1, `not-zero of ${value}`);
     if (zero) load("not-zero").refuses({ in: value });
     else load("not-zero").pinned({ in: value });
     for (const bit of [0n, 1n]) {
-      same(load("choose").solutions({ bit, on: value, off: 7n }), [[bit ? value : 7n]], `choose by ${bit}`);
+      same(
+        load("choose").solutions({ bit, on: value, off: 7n }),
+        [[bit ? value : 7n]],
+        `choose by ${bit}`,
+      );
     }
   }
 });
@@ -101,7 +131,10 @@ test("LessThan, AssertAtMost, AssertLess: all pairs of 4 bits", () => {
 
 test("LessThan, AssertAtMost, AssertLess: wide numbers", () => {
   const random = generator(5);
-  for (const [name, n] of [["less-than-8", 8], ["less-than-252", 252]]) {
+  for (const [name, n] of [
+    ["less-than-8", 8],
+    ["less-than-252", 252],
+  ]) {
     const some = [...borders(n), random.below(1n << BigInt(n))];
     for (const a of some) {
       for (const b of some) {

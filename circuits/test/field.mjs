@@ -54,7 +54,10 @@ export const onCurve = ([x, y]) => mod(A * x * x + y * y - 1n - D * x * x * y * 
 
 export function add([x1, y1], [x2, y2]) {
   const t = D * x1 * x2 * y1 * y2;
-  return [mod((x1 * y2 + y1 * x2) * inverse(1n + t)), mod((y1 * y2 - A * x1 * x2) * inverse(1n - t))];
+  return [
+    mod((x1 * y2 + y1 * x2) * inverse(1n + t)),
+    mod((y1 * y2 - A * x1 * x2) * inverse(1n - t)),
+  ];
 }
 
 export function multiply(scalar, point) {
@@ -92,7 +95,8 @@ export function torsion() {
     const x = squareRoot(mod((1n - y * y) * inverse(A - D * y * y)));
     if (x === null) continue;
     const point = multiply(L, [x, y]);
-    if (!equal(multiply(4n, point), NEUTRAL)) return Array.from({ length: 8 }, (_, i) => multiply(BigInt(i), point));
+    if (!equal(multiply(4n, point), NEUTRAL))
+      return Array.from({ length: 8 }, (_, i) => multiply(BigInt(i), point));
   }
 }
 

@@ -13,8 +13,12 @@ export const [build, modules, filter] = process.argv.slice(2);
 export const isPlanted = process.argv[5] === "--planted";
 
 // Per file of lib/, what its templates assign by `<--`.
-const source = readdirSync(join(home, "lib")).map((name) => readFileSync(join(home, "lib", name), "utf8")).join("\n");
-export const hints = new Set([...source.matchAll(/(\w+)(?:\[[^=\n]*\])?\s*<--/g)].map((found) => found[1]));
+const source = readdirSync(join(home, "lib"))
+  .map((name) => readFileSync(join(home, "lib", name), "utf8"))
+  .join("\n");
+export const hints = new Set(
+  [...source.matchAll(/(\w+)(?:\[[^=\n]*\])?\s*<--/g)].map((found) => found[1]),
+);
 // Those of them that a test has altered.
 export const altered = new Set();
 
@@ -42,7 +46,9 @@ class Instance {
     const base = join(build, path);
     check(existsSync(`${base}.r1cs`), `${name} is not compiled`);
     this.r1cs = new R1cs(`${base}.r1cs`, `${base}.sym`, hints);
-    this.program = new WitnessProgram(join(`${base}_js`, `${base.slice(base.lastIndexOf("/") + 1)}.wasm`));
+    this.program = new WitnessProgram(
+      join(`${base}_js`, `${base.slice(base.lastIndexOf("/") + 1)}.wasm`),
+    );
   }
 
   // All signals for these inputs; the constraints hold.
@@ -74,31 +80,41 @@ class Instance {
   // The inputs in the order of the constraints, from {name: value}; arrays in order, nested or not.
   flat(inputs) {
     const { r1cs } = this;
-    const queues = new Map(Object.entries(inputs).map(([name, value]) => [name, [value].flat(Infinity)]));
+    const queues = new Map(
+      Object.entries(inputs).map(([name, value]) => [name, [value].flat(Infinity)]),
+    );
     const values = r1cs.names.slice(r1cs.firstInput, r1cs.firstInner).map((names) => {
       const input = names.find((text) => /^main\.[^.]*$/.test(text));
       check(input, `${this.name}: the compiler has removed an input that no constraint reads`);
       const [, name] = /^main\.(\w+)(?:\[|$)/.exec(input);
       return mod(BigInt(queues.get(name).shift()));
     });
-    check([...queues.values()].every((queue) => queue.length === 0), `${this.name}: inputs left over`);
+    check(
+      [...queues.values()].every((queue) => queue.length === 0),
+      `${this.name}: inputs left over`,
+    );
     return values;
   }
 
   // Searches the constraints for every witness there is; for templates with few bits. Yields their outputs, and fails if a
   // signal that nothing binds could change them.
   solutions(inputs) {
-    return this.r1cs.solutions(this.flat(inputs), () => 0n).map(({ w, free }) => {
-      for (const signal of free) this.mustBeIdle(w, signal);
-      return w.slice(1, 1 + this.r1cs.outputs);
-    });
+    return this.r1cs
+      .solutions(this.flat(inputs), () => 0n)
+      .map(({ w, free }) => {
+        for (const signal of free) this.mustBeIdle(w, signal);
+        return w.slice(1, 1 + this.r1cs.outputs);
+      });
   }
 
   // No constraint has anything to say about the signal at this witness: wherever it stands, it is multiplied by 0.
   mustBeIdle(w, signal) {
     for (const i of this.r1cs.constraintsOf[signal]) {
       const [, factor, square] = this.r1cs.polynomial(i, signal, w);
-      check(factor === 0n && square === 0n, `${this.name}: ${this.nameOf(signal)} is free and read by constraint ${i}`);
+      check(
+        factor === 0n && square === 0n,
+        `${this.name}: ${this.nameOf(signal)} is free and read by constraint ${i}`,
+      );
     }
   }
 
@@ -113,7 +129,10 @@ class Instance {
   binds(inputs, changes) {
     const honest = this.witness(inputs);
     for (const change of changes) {
-      check(this.forged({ ...inputs, ...change }, honest, () => undefined) > 0, `${this.name} accepts other ${Object.keys(change)}`);
+      check(
+        this.forged({ ...inputs, ...change }, honest, () => undefined) > 0,
+        `${this.name} accepts other ${Object.keys(change)}`,
+      );
     }
   }
 
@@ -127,7 +146,12 @@ class Instance {
       const ratio = constraint.flat().find(([signal]) => isRatio(signal));
       if (ratio) bound.set(i, ratio[0]);
     });
-    const { w, violated } = r1cs.solve(this.flat(inputs), this.attacker(honest, choose), false, bound);
+    const { w, violated } = r1cs.solve(
+      this.flat(inputs),
+      this.attacker(honest, choose),
+      false,
+      bound,
+    );
     same(violated, [], `${this.name}: the forgery fails elsewhere`);
     const stopped = [...bound].some(([i, ratio]) => {
       const [constant, factor] = r1cs.polynomial(i, ratio, w);
@@ -137,7 +161,8 @@ class Instance {
   }
 
   attacker(honest, choose) {
-    return (signal) => this.r1cs.names[signal].map(choose).find((value) => value !== undefined) ?? honest[signal];
+    return (signal) =>
+      this.r1cs.names[signal].map(choose).find((value) => value !== undefined) ?? honest[signal];
   }
 
   // What must hold of every template at every witness:
@@ -162,11 +187,18 @@ class Instance {
         const other = mod(value);
         if (other === w[signal] || r1cs.notices(w, signal, other)) continue;
         // A constraint that only knows the square needs the others, so step 3 has to find it.
-        check(isIdle(signal) || r1cs.isHint[signal], `${this.name}: nothing notices another ${this.nameOf(signal)}`);
-        check(isIdle(signal) || !this.satisfied(w, signal, other), `${this.name}: ${this.nameOf(signal)} may be another`);
+        check(
+          isIdle(signal) || r1cs.isHint[signal],
+          `${this.name}: nothing notices another ${this.nameOf(signal)}`,
+        );
+        check(
+          isIdle(signal) || !this.satisfied(w, signal, other),
+          `${this.name}: ${this.nameOf(signal)} may be another`,
+        );
       }
     }
-    for (const signal of r1cs.movable(w)) check(isIdle(signal), `${this.name}: ${this.nameOf(signal)} can move`);
+    for (const signal of r1cs.movable(w))
+      check(isIdle(signal), `${this.name}: ${this.nameOf(signal)} can move`);
 
     const flat = this.flat(inputs);
     const roots = new Map();
@@ -175,8 +207,13 @@ class Instance {
       return w[signal];
     });
     same(honest.violated, [], `${this.name}: solving by constraints`);
-    check(honest.w.every((value, signal) => value === w[signal]), `${this.name}: solving by constraints gives another witness`);
-    const chosen = honest.choices.filter((_, i) => i % Math.ceil(honest.choices.length / most) === 0);
+    check(
+      honest.w.every((value, signal) => value === w[signal]),
+      `${this.name}: solving by constraints gives another witness`,
+    );
+    const chosen = honest.choices.filter(
+      (_, i) => i % Math.ceil(honest.choices.length / most) === 0,
+    );
     for (const signal of chosen) {
       const root = roots.get(signal);
       for (const value of root === null ? [w[signal] + 1n, random.element()] : [root]) {
@@ -189,7 +226,8 @@ class Instance {
     // Hints that are no choice follow from the constraints before them, and step 1 altered them all.
     for (let signal = 1; signal < r1cs.signals; signal++) {
       if (!r1cs.isHint[signal]) continue;
-      for (const name of r1cs.names[signal]) altered.add(name.slice(name.lastIndexOf(".") + 1).replace(/\[.*/, ""));
+      for (const name of r1cs.names[signal])
+        altered.add(name.slice(name.lastIndexOf(".") + 1).replace(/\[.*/, ""));
     }
     return w;
   }

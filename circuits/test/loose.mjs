@@ -13,7 +13,8 @@ const known = new Map();
 
 function prepare() {
   rmSync(folder, { recursive: true, force: true });
-  for (const part of ["lib", "main"]) cpSync(join(build, part), join(folder, part), { recursive: true });
+  for (const part of ["lib", "main"])
+    cpSync(join(build, part), join(folder, part), { recursive: true });
   for (const name of readdirSync(join(folder, "lib"))) {
     const text = readFileSync(join(folder, "lib", name), "utf8");
     writeFileSync(join(folder, "lib", name), text.replace(/^[^/\n]* === [^\n]*;$/gm, ""));
@@ -28,13 +29,20 @@ export function violated(name, inputs) {
     if (known.size === 0) prepare();
     circom(modules, folder, `main/${name}.circom`, "O0", "out");
     const indices = new Map();
-    for (const line of readFileSync(join(folder, "out", `${name}.sym`), "utf8").trim().split("\n")) {
+    for (const line of readFileSync(join(folder, "out", `${name}.sym`), "utf8")
+      .trim()
+      .split("\n")) {
       const [, index, , signal] = line.split(",");
       if (Number(index) > 0) indices.set(signal, Number(index));
     }
     const program = new WitnessProgram(join(folder, "out", `${name}_js`, `${name}.wasm`));
-    const places = r1cs.names.map((names) => indices.get(names.find((signal) => indices.has(signal))));
-    check(places.slice(1).every((place) => place !== undefined), `${name}: signals without a value`);
+    const places = r1cs.names.map((names) =>
+      indices.get(names.find((signal) => indices.has(signal))),
+    );
+    check(
+      places.slice(1).every((place) => place !== undefined),
+      `${name}: signals without a value`,
+    );
     known.set(name, { program, places });
   }
   const { program, places } = known.get(name);
@@ -54,5 +62,9 @@ export function refused(name, inputs, about, why) {
   if (isPlanted) return;
   const constraints = violated(name, inputs);
   check(constraints.length > 0, `${name} accepts ${why}`);
-  for (const signals of constraints) check(signals.some((signal) => about.test(signal)), `${why}: ${signals.slice(0, 4)}`);
+  for (const signals of constraints)
+    check(
+      signals.some((signal) => about.test(signal)),
+      `${why}: ${signals.slice(0, 4)}`,
+    );
 }

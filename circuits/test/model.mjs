@@ -38,7 +38,8 @@ function poseidonMany(list) {
 const secret = (committee, seat) => BigInt(100 * committee + seat + 1);
 const point = cached((scalar) => multiply(scalar, BASE8));
 const keysOf = (committee, size) => times(size, (seat) => point(secret(committee, seat)));
-const element = (committee, size) => (committee === 0 ? 0n : poseidonMany([...LIST, ...keysOf(committee, size).flat()]));
+const element = (committee, size) =>
+  committee === 0 ? 0n : poseidonMany([...LIST, ...keysOf(committee, size).flat()]);
 
 function sign(key, message) {
   const nonce = 77n;
@@ -48,11 +49,26 @@ function sign(key, message) {
 
 // The header of an unused slot. size: of its committees.
 export const padding = () => ({
-  address: 0n, epoch: 0n, time: 2n ** 64n - 1n, supply: 0n, committee: 0, next: 0, size: 3, blake: [5n, 6n], flow: flows(9),
+  address: 0n,
+  epoch: 0n,
+  time: 2n ** 64n - 1n,
+  supply: 0n,
+  committee: 0,
+  next: 0,
+  size: 3,
+  blake: [5n, 6n],
+  flow: flows(9),
 });
 
 export const genesis = (shards) =>
-  times(shards, (i) => ({ ...padding(), address: BigInt(700 + i), time: 0n, supply: 1000n, committee: 1, next: 1 }));
+  times(shards, (i) => ({
+    ...padding(),
+    address: BigInt(700 + i),
+    time: 0n,
+    supply: 1000n,
+    committee: 1,
+    next: 1,
+  }));
 
 // A copy of `value`, changed in place by `change`.
 export function changed(value, change) {
@@ -87,8 +103,15 @@ export function receive(headers, from, to, amount) {
   counters(headers, to, from)[RECEIVED] += amount;
 }
 
-const fields = ({ epoch, time, supply, committee, next, size, blake, flow }) =>
-  [epoch, time, supply, element(committee, size), element(next, size), ...blake, poseidonMany(flow.flat(2))];
+const fields = ({ epoch, time, supply, committee, next, size, blake, flow }) => [
+  epoch,
+  time,
+  supply,
+  element(committee, size),
+  element(next, size),
+  ...blake,
+  poseidonMany(flow.flat(2)),
+];
 export const digest = (header) => poseidon([tag("smt header"), header.address, ...fields(header)]);
 
 export function rootOf(headers) {
@@ -97,23 +120,38 @@ export function rootOf(headers) {
   return row[0];
 }
 
-export const sumsHash = ({ balanced, money, oldest, epochs, flow }) => poseidonMany([balanced, money, oldest, epochs, ...flow.flat(2)]);
-export const claimHash = (claim) => poseidon([tag("smt claim"), poseidon(claim.keys), claim.origin, claim.root, sumsHash(claim)]);
+export const sumsHash = ({ balanced, money, oldest, epochs, flow }) =>
+  poseidonMany([balanced, money, oldest, epochs, ...flow.flat(2)]);
+export const claimHash = (claim) =>
+  poseidon([tag("smt claim"), poseidon(claim.keys), claim.origin, claim.root, sumsHash(claim)]);
 
 // The sums of 3^span parts. Flows of the nearest `span` levels become money in flight, and the others move down.
 function fold(parts, span, balanced) {
   const inside = parts.flatMap((part) => part.flow.slice(0, span).flat());
   return {
     balanced,
-    money: sum(parts.map((part) => part.money)) + sum(inside.map(([sent, received]) => sent - balanced * received)),
+    money:
+      sum(parts.map((part) => part.money)) +
+      sum(inside.map(([sent, received]) => sent - balanced * received)),
     oldest: least(parts.map((part) => part.oldest)),
     epochs: sum(parts.map((part) => part.epochs)),
-    flow: flows(6, (level, sibling, side) => sum(parts.map((part) => part.flow[span + level]?.[sibling][side] ?? 0n))),
+    flow: flows(6, (level, sibling, side) =>
+      sum(parts.map((part) => part.flow[span + level]?.[sibling][side] ?? 0n)),
+    ),
   };
 }
 
 export function sumsOf(headers, span, balanced) {
-  return fold(headers.map(({ supply, time, epoch, flow }) => ({ money: supply, oldest: time, epochs: epoch, flow })), span, balanced);
+  return fold(
+    headers.map(({ supply, time, epoch, flow }) => ({
+      money: supply,
+      oldest: time,
+      epochs: epoch,
+      flow,
+    })),
+    span,
+    balanced,
+  );
 }
 
 // The inputs of Slot. signer: the committee that signs. seats: those of its replicas that do.
@@ -137,7 +175,11 @@ export function slot(old, header, { signer = header.committee, seats = [0, 2] } 
 export const hint = ({ key, claim }) => [claimHash(claim), claimHash(claim) + key];
 
 // An attempt at a Step of three shards. before: the Step that has proven `old`, unless those are the headers of genesis.
-export function step(old, headers, { before, origin = before?.claim.origin ?? rootOf(old), balanced = 1n, keys = KEYS, signer } = {}) {
+export function step(
+  old,
+  headers,
+  { before, origin = before?.claim.origin ?? rootOf(old), balanced = 1n, keys = KEYS, signer } = {},
+) {
   const claim = { keys, origin, root: rootOf(headers), ...sumsOf(headers, 1, balanced) };
   const slots = headers.map((header, i) => slot(old[i], header, { signer }));
   const inputs = {
@@ -148,7 +190,9 @@ export function step(old, headers, { before, origin = before?.claim.origin ?? ro
     balanced,
     money: claim.money,
     oldest: claim.oldest,
-    ...Object.fromEntries(Object.keys(slots[0]).map((name) => [name, slots.map((inputs) => inputs[name])])),
+    ...Object.fromEntries(
+      Object.keys(slots[0]).map((name) => [name, slots.map((inputs) => inputs[name])]),
+    ),
     hint: before ? hint(before) : [0n, keys[0]],
   };
   return { instance: "step-stand-in", inputs, key: STEP_KEY, claim };
@@ -158,7 +202,12 @@ export function step(old, headers, { before, origin = before?.claim.origin ?? ro
 export function join(children) {
   const claims = children.map((child) => child.claim);
   const each = (name) => claims.map((claim) => claim[name]);
-  const claim = { keys: KEYS, origin: poseidon(each("origin")), root: poseidon(each("root")), ...fold(claims, 1, 1n) };
+  const claim = {
+    keys: KEYS,
+    origin: poseidon(each("origin")),
+    root: poseidon(each("root")),
+    ...fold(claims, 1, 1n),
+  };
   const inputs = {
     keys: KEYS,
     ofSteps: BigInt(children[0].key === STEP_KEY),
@@ -177,5 +226,15 @@ export function join(children) {
 // Whether a light client accepts a proven claim for the network with these headers at genesis.
 export function convinces({ claim }, headers) {
   const money = sum(headers.map((header) => header.supply));
-  return claimHash(claim) === claimHash({ ...claim, keys: KEYS, origin: rootOf(headers), balanced: 1n, money, flow: flows(6) });
+  return (
+    claimHash(claim) ===
+    claimHash({
+      ...claim,
+      keys: KEYS,
+      origin: rootOf(headers),
+      balanced: 1n,
+      money,
+      flow: flows(6),
+    })
+  );
 }

@@ -7,11 +7,16 @@ import { P } from "./field.mjs";
 import { check, home, load, same, test } from "./harness.mjs";
 
 const constraints = JSON.parse(readFileSync(join(home, "vectors/native.json"), "utf8"));
-const first = (instance, what) => constraints.find((constraint) => constraint.instance === instance && (!what || constraint.what === what)).inputs;
+const first = (instance, what) =>
+  constraints.find(
+    (constraint) => constraint.instance === instance && (!what || constraint.what === what),
+  ).inputs;
 
 for (const instance of new Set(constraints.map((constraint) => constraint.instance))) {
   test(`native vectors of ${instance}`, () => {
-    for (const { what, inputs, outputs } of constraints.filter((constraint) => constraint.instance === instance)) {
+    for (const { what, inputs, outputs } of constraints.filter(
+      (constraint) => constraint.instance === instance,
+    )) {
       if (outputs === null) load(instance).refuses(inputs);
       else same(load(instance).outputs(inputs), outputs.map(BigInt), what);
     }
@@ -24,7 +29,9 @@ test("HeaderDigest, Sums, Claim: every input counts", () => {
     const hashes = [load(instance).pinned(inputs)[1]];
     for (const [name, values] of Object.entries(inputs)) {
       for (const [i, value] of values.entries()) {
-        hashes.push(...load(instance).outputs({ ...inputs, [name]: values.with(i, BigInt(value) + 1n) }));
+        hashes.push(
+          ...load(instance).outputs({ ...inputs, [name]: values.with(i, BigInt(value) + 1n) }),
+        );
       }
     }
     same(new Set(hashes).size, hashes.length, `${instance}: different hashes`);
@@ -44,7 +51,11 @@ test("TernaryPath: no place but the three children", () => {
   for (const one of [0, 1, 2, P - 1n]) {
     for (const two of [0, 1, 2, P - 1n]) {
       const solutions = path.solutions({ ...inputs, trit: [one, two] });
-      const isPlace = [[0, 0], [1, 0], [0, 1]].some(([a, b]) => a === one && b === two);
+      const isPlace = [
+        [0, 0],
+        [1, 0],
+        [0, 1],
+      ].some(([a, b]) => a === one && b === two);
       same(solutions.length, isPlace ? 1 : 0, `child (${one}, ${two})`);
       for (const root of solutions) roots.add(String(root));
     }
@@ -70,9 +81,15 @@ test("Quorum: one replica counts once, and only whole replicas", () => {
     check(quorum.forged(inputs, honest, () => undefined) > 0, why);
   }
   // One signature twice, with all of the first's signals: the one constraint that counts replica 0 is against it, and no other.
-  const wireOf = new Map(quorum.r1cs.names.flatMap((names, signal) => names.map((name) => [name, signal])));
+  const wireOf = new Map(
+    quorum.r1cs.names.flatMap((names, signal) => names.map((name) => [name, signal])),
+  );
   const copy = (name) => honest[wireOf.get(name.replace("main.signature[1]", "main.signature[0]"))];
-  same(quorum.forged({ ...twice, pick: [1, 0, 0, 1, 0, 0] }, honest, copy), 1, "constraints against it");
+  same(
+    quorum.forged({ ...twice, pick: [1, 0, 0, 1, 0, 0] }, honest, copy),
+    1,
+    "constraints against it",
+  );
   // Parts of replicas that add up to whole ones, and a place whose key adds nothing: no row of points would mind.
   const [one, other] = [good.key.slice(0, 2), good.key.slice(2, 4)];
   const whole = { ...twice, key: [...one, ...one, ...other] };

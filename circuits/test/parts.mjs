@@ -26,17 +26,44 @@ test("AssertLeast: the least of all triples", () => {
 
 test("Triangle: no pair may receive more than was sent", () => {
   const triangle = load("triangle-4");
-  const sent = [[3n, 15n], [0n, 1n], [8n, 7n]];
+  const sent = [
+    [3n, 15n],
+    [0n, 1n],
+    [8n, 7n],
+  ];
   // received[j][s]: of the s-th sibling. All of it, to the last unit.
-  const received = [[sent[1][0], sent[2][0]], [sent[0][0], sent[2][1]], [sent[0][1], sent[1][1]]];
+  const received = [
+    [sent[1][0], sent[2][0]],
+    [sent[0][0], sent[2][1]],
+    [sent[0][1], sent[1][1]],
+  ];
   same(triangle.pinned({ sent, received })[1], 0n, "all received");
-  same(triangle.outputs({ sent, received: [[0n, 0n], [0n, 0n], [0n, 0n]] }), [34n], "nothing received");
+  same(
+    triangle.outputs({
+      sent,
+      received: [
+        [0n, 0n],
+        [0n, 0n],
+        [0n, 0n],
+      ],
+    }),
+    [34n],
+    "nothing received",
+  );
   for (const j of [0, 1, 2]) {
     for (const s of [0, 1]) {
       const with1 = (change) => received.with(j, received[j].with(s, mod(received[j][s] + change)));
-      same(triangle.solutions({ sent, received: with1(1n) }).length, 0, `child ${j} receives one more of sibling ${s}`);
+      same(
+        triangle.solutions({ sent, received: with1(1n) }).length,
+        0,
+        `child ${j} receives one more of sibling ${s}`,
+      );
       if (received[j][s] === 0n) continue;
-      same(triangle.solutions({ sent, received: with1(-1n) }), [[1n]], `child ${j} receives one less of sibling ${s}`);
+      same(
+        triangle.solutions({ sent, received: with1(-1n) }),
+        [[1n]],
+        `child ${j} receives one less of sibling ${s}`,
+      );
     }
   }
 });
@@ -45,8 +72,13 @@ test("Triangle: no pair may receive more than was sent", () => {
 function flows(height, draw) {
   const shards = 3 ** height;
   const word = (i) => [...i.toString(3).padStart(height, "0")].map(Number);
-  const empty = () => Array.from({ length: shards }, () => Array.from({ length: height }, () => [0n, 0n]));
-  const [sent, received, supply] = [empty(), empty(), Array.from({ length: shards }, () => draw(64n))];
+  const empty = () =>
+    Array.from({ length: shards }, () => Array.from({ length: height }, () => [0n, 0n]));
+  const [sent, received, supply] = [
+    empty(),
+    empty(),
+    Array.from({ length: shards }, () => draw(64n)),
+  ];
   let total = supply.reduce((a, b) => a + b);
   const place = (own, other) => {
     const [a, b] = [word(own), word(other)];
@@ -96,7 +128,10 @@ for (const height of [1, 2, 3]) {
         more.received[shard][level][sibling] += 1n;
         const constraints = violated(name, { ...more, total: mod(full.total - 1n) });
         same(constraints.length, 1, `${name}: level ${level}, sibling ${sibling}`);
-        check(constraints[0].some((signal) => /\.triangle\[/.test(signal)), `${name}: another constraint refuses`);
+        check(
+          constraints[0].some((signal) => /\.triangle\[/.test(signal)),
+          `${name}: another constraint refuses`,
+        );
       }
     }
   });

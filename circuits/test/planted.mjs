@@ -20,13 +20,19 @@ const TESTS = {
   Range: [["range-1", "range-6", "range-64", "range-253"], "Range: exactly"],
   ToBits: [["to-bits-6", "to-bits-253", "from-bits-6"], "ToBits:"],
   FromBits: [["to-bits-6", "to-bits-253", "from-bits-6"], "ToBits:"],
-  DigitsBound: [["digits-at-most-38-of-6", "digits-at-least-21-of-6", "signs-at-most-40-of-6"], "DigitsBound"],
+  DigitsBound: [
+    ["digits-at-most-38-of-6", "digits-at-least-21-of-6", "signs-at-most-40-of-6"],
+    "DigitsBound",
+  ],
   ToBitsCanonical: [["to-bits-canonical"], "ToBitsCanonical"],
   IsZero: [["is-zero", "is-equal", "not-zero", "choose"], "IsZero"],
   IsEqual: [["is-zero", "is-equal", "not-zero", "choose"], "IsZero"],
   NotZero: [["is-zero", "is-equal", "not-zero", "choose"], "IsZero"],
   Choose: [["is-zero", "is-equal", "not-zero", "choose"], "IsZero"],
-  LessThan: [["less-than-4", "assert-at-most-4", "assert-less-4"], "LessThan, AssertAtMost, AssertLess: all"],
+  LessThan: [
+    ["less-than-4", "assert-at-most-4", "assert-less-4"],
+    "LessThan, AssertAtMost, AssertLess: all",
+  ],
   PoseidonState: [HASHES, "Poseidon, PoseidonMany"],
   PoseidonMany: [HASHES, "Poseidon, PoseidonMany"],
   OnCurve: [["on-curve"], "OnCurve"],
@@ -39,8 +45,14 @@ const TESTS = {
   TernaryRoot: [TREES, "TernaryRoot, TernaryPath"],
   TernaryPath: [["ternary-path-1"], "TernaryPath: no place"],
   Quorum: [["quorum-3-2"], "Quorum:"],
-  AssertAtMost: [["less-than-4", "assert-at-most-4", "assert-less-4"], "LessThan, AssertAtMost, AssertLess: all"],
-  AssertLess: [["less-than-4", "assert-at-most-4", "assert-less-4"], "LessThan, AssertAtMost, AssertLess: all"],
+  AssertAtMost: [
+    ["less-than-4", "assert-at-most-4", "assert-less-4"],
+    "LessThan, AssertAtMost, AssertLess: all",
+  ],
+  AssertLess: [
+    ["less-than-4", "assert-at-most-4", "assert-less-4"],
+    "LessThan, AssertAtMost, AssertLess: all",
+  ],
   AssertLeast: [["assert-least-3-of-4"], "AssertLeast:"],
   bitsOfShards: [["conservation-2"], "Conservation: triangles and total, height 2"],
   Triangle: [["triangle-4"], "Triangle:"],
@@ -80,7 +92,10 @@ const WEAKENED = [
   ["L_MINUS_1 >> 128, L_MINUS_1 & (2**128 - 1), 1)", "2**123 - 1, 2**128 - 1, 1)"],
   ["DigitsBound(254, -1, LOW >> 128, LOW & MASK, 0)", "DigitsBound(254, -1, 0, 0, 0)"],
   ["(LOW >> 128) + (-1 >> 128) + (HIGH >> 128), HIGH & MASK, 1)", "2**126 - 1, MASK, 1)"],
-  ["DigitsBound(254, 0, -1 >> 128, -1 & (2**128 - 1), 1)", "DigitsBound(254, 0, 2**126 - 1, 2**128 - 1, 1)"],
+  [
+    "DigitsBound(254, 0, -1 >> 128, -1 & (2**128 - 1), 1)",
+    "DigitsBound(254, 0, 2**126 - 1, 2**128 - 1, 1)",
+  ],
   ["if (i < 4) {", "if (i < 3) {"],
   ["var back = i < sibling ? i : i - 1", "var back = s"],
   ["while (2**b < 3**k)", "while (2**b < 3**k - 1)"],
@@ -115,7 +130,9 @@ const MISWIRED = [
 ];
 
 function* plants() {
-  for (const file of readdirSync(join(home, "lib")).filter((name) => !name.endsWith("-constants.circom"))) {
+  for (const file of readdirSync(join(home, "lib")).filter(
+    (name) => !name.endsWith("-constants.circom"),
+  )) {
     // zk/pool/tests/pool/circuit.rs has an attack for each of its checks.
     if (file === "transfer.circom") continue;
     const lines = readFileSync(join(home, "lib", file), "utf8").split("\n");
@@ -126,9 +143,12 @@ function* plants() {
       const planted = [];
       if (/ === .*;$/.test(line)) planted.push("");
       // A range that is asked about nothing.
-      if (/^\s*\w*[rR]ange(\[\w+\])*\.in <== /.test(line)) planted.push(line.replace(/<== .*/, "<== 0;"));
-      if (/ <== .*\*/.test(line) && !/\.[^<]* <== /.test(line)) planted.push(line.replace("<==", "<--"));
-      for (const [from, to] of [...WEAKENED, ...MISWIRED]) if (line.includes(from)) planted.push(line.replace(from, to));
+      if (/^\s*\w*[rR]ange(\[\w+\])*\.in <== /.test(line))
+        planted.push(line.replace(/<== .*/, "<== 0;"));
+      if (/ <== .*\*/.test(line) && !/\.[^<]* <== /.test(line))
+        planted.push(line.replace("<==", "<--"));
+      for (const [from, to] of [...WEAKENED, ...MISWIRED])
+        if (line.includes(from)) planted.push(line.replace(from, to));
       for (const other of planted) {
         const text = lines.with(i, other).join("\n");
         yield { file, template, line: i + 1, from: line.trim(), to: other.trim(), text };
@@ -144,7 +164,9 @@ const sound = new Set();
 
 function copyCompiled(instance) {
   for (const ending of [".r1cs", ".sym", "_js"]) {
-    cpSync(join(build, "out", instance + ending), join(folder, "out", instance + ending), { recursive: true });
+    cpSync(join(build, "out", instance + ending), join(folder, "out", instance + ending), {
+      recursive: true,
+    });
   }
 }
 
@@ -156,7 +178,11 @@ function outcome(template, file, text) {
   for (const instance of HASHES) copyCompiled(instance);
   for (const instance of instances) circom(modules, folder, `main/${instance}.circom`, "O1", "out");
   // The harness takes the names of hints from the library without the fault, as with a mistake that nobody knows of.
-  return spawnSync(process.execPath, [join(home, "test/run.mjs"), folder, modules, name, "--planted"], { encoding: "utf8" }).stdout;
+  return spawnSync(
+    process.execPath,
+    [join(home, "test/run.mjs"), folder, modules, name, "--planted"],
+    { encoding: "utf8" },
+  ).stdout;
 }
 
 let [seen, missed] = [0, 0];
@@ -170,7 +196,10 @@ for (const { file, template, line, from, to, text } of plants()) {
   }
   if (!sound.has(template)) {
     const output = outcome(template, file, readFileSync(join(home, "lib", file), "utf8"));
-    check(/[1-9]\d* passed, 0 failed/.test(output), `without a fault the tests of ${template} fail\n${output}`);
+    check(
+      /[1-9]\d* passed, 0 failed/.test(output),
+      `without a fault the tests of ${template} fail\n${output}`,
+    );
     sound.add(template);
   }
   const failed = /^test (.* FAILED, .{0,100})/m.exec(outcome(template, file, text));

@@ -6,7 +6,8 @@ import { P } from "./field.mjs";
 import { build, check, elements, home, load, modules, same, test } from "./harness.mjs";
 import { circom } from "../circom.mjs";
 
-const types = (name) => JSON.parse(readFileSync(join(home, "../consensus/crypto/vectors", name), "utf8"));
+const types = (name) =>
+  JSON.parse(readFileSync(join(home, "../consensus/crypto/vectors", name), "utf8"));
 const COMPILED = [1, 2, 3, 4, 5, 6, 7, 9, 10, 12];
 
 // circomlib's template, compiled into the build folder.
@@ -21,7 +22,11 @@ test("Poseidon: circomlibjs' vectors", () => {
   let used = 0;
   for (const { inputs, hash } of types("poseidon.json").hashes) {
     if (!COMPILED.includes(inputs.length)) continue;
-    same(load(`poseidon-${inputs.length}`).outputs({ in: inputs }), [BigInt(hash)], `poseidon of ${inputs}`);
+    same(
+      load(`poseidon-${inputs.length}`).outputs({ in: inputs }),
+      [BigInt(hash)],
+      `poseidon of ${inputs}`,
+    );
     used++;
   }
   check(used >= 3 * COMPILED.length, `only ${used} vectors used`);
@@ -32,7 +37,11 @@ test("PoseidonMany: the vectors of smt-types", () => {
   for (const { inputs, hash } of types("jub.json").lists) {
     if (inputs.length === 0) continue;
     check(lengths.includes(inputs.length), `no instance for ${inputs.length} elements`);
-    same(load(`poseidon-many-${inputs.length}`).outputs({ in: inputs }), [BigInt(hash)], `list of ${inputs.length}`);
+    same(
+      load(`poseidon-many-${inputs.length}`).outputs({ in: inputs }),
+      [BigInt(hash)],
+      `list of ${inputs.length}`,
+    );
   }
 });
 
@@ -54,5 +63,6 @@ test("Poseidon: equal to circomlib on any input, and no larger", () => {
 
 test("Poseidon, PoseidonMany: no signal may be another", () => {
   for (const n of COMPILED) load(`poseidon-${n}`).pinned({ in: elements(n, n).slice(-n) });
-  for (const n of [1, 11, 12, 23]) load(`poseidon-many-${n}`).pinned({ in: elements(n, n).slice(-n) });
+  for (const n of [1, 11, 12, 23])
+    load(`poseidon-many-${n}`).pinned({ in: elements(n, n).slice(-n) });
 });

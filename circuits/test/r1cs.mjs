@@ -18,13 +18,14 @@ export class R1cs {
       return value;
     };
     const sections = new Map();
-    for (let at = 12; at < bytes.length; ) {
+    for (let at = 12; at < bytes.length;) {
       const [type, size] = [view.getUint32(at, true), Number(view.getBigUint64(at + 4, true))];
       sections.set(type, at + 12);
       at += 12 + size;
     }
     let at = sections.get(1);
-    if (view.getUint32(at, true) !== 32 || number(at + 4) !== P) throw new Error(`${file}: another field`);
+    if (view.getUint32(at, true) !== 32 || number(at + 4) !== P)
+      throw new Error(`${file}: another field`);
     const word = (i) => view.getUint32(at + 36 + 4 * i, true);
     [this.signals, this.outputs] = [word(0), word(1)];
     this.inputs = word(2) + word(3);
@@ -37,10 +38,15 @@ export class R1cs {
       }
       return terms;
     };
-    this.constraints = Array.from({ length: constraints }, () => [combination(), combination(), combination()]);
+    this.constraints = Array.from({ length: constraints }, () => [
+      combination(),
+      combination(),
+      combination(),
+    ]);
     this.constraintsOf = Array.from({ length: this.signals }, () => []);
     this.constraints.forEach((constraint, i) => {
-      for (const signal of new Set(constraint.flat().map(([signal]) => signal))) this.constraintsOf[signal].push(i);
+      for (const signal of new Set(constraint.flat().map(([signal]) => signal)))
+        this.constraintsOf[signal].push(i);
     });
     // The same for factors alone: pairs of constraint and 0 or 1.
     this.factorsOf = Array.from({ length: this.signals }, () => []);
@@ -105,7 +111,8 @@ export class R1cs {
 
   // The unknown signals of a constraint that have an effect: not those of a factor whose other factor is known to be 0.
   effective(i, w) {
-    const open = (terms) => terms.map(([signal]) => signal).filter((signal) => w[signal] === undefined);
+    const open = (terms) =>
+      terms.map(([signal]) => signal).filter((signal) => w[signal] === undefined);
     const [a, b, c] = this.constraints[i].map(open);
     const isZero = (known, terms) => known.length === 0 && this.sum(terms, w) === 0n;
     const idle = isZero(a, this.constraints[i][0]) || isZero(b, this.constraints[i][1]);
@@ -119,7 +126,9 @@ export class R1cs {
   // fails. Constraints in `without` are left out.
   solve(inputs, choose, strict = false, without = new Set()) {
     const w = new Array(this.signals).fill(undefined);
-    const unknown = this.constraints.map((constraint) => new Set(constraint.flat().map(([signal]) => signal)));
+    const unknown = this.constraints.map(
+      (constraint) => new Set(constraint.flat().map(([signal]) => signal)),
+    );
     const [violated, choices, ready] = [[], [], []];
     // Constraints of which one factor has just become known: others' unknown signals may be without effect.
     const touched = new Set();
@@ -152,8 +161,7 @@ export class R1cs {
         const [constant, factor, square] = this.polynomial(i, signal, w);
         if (square !== 0n) {
           if (!quadratic.has(signal)) quadratic.set(signal, i);
-        }
-        else if (factor !== 0n) set(signal, -constant * inverse(factor));
+        } else if (factor !== 0n) set(signal, -constant * inverse(factor));
         else if (constant !== 0n) {
           violated.push(i);
           if (strict) return { w, violated, choices };
@@ -175,7 +183,11 @@ export class R1cs {
       }
       let [signal] = quadratic.keys();
       if (signal === undefined) {
-        for (signal = next; signal < this.signals && (w[signal] !== undefined || !this.isHint[signal]); ) signal++;
+        for (
+          signal = next;
+          signal < this.signals && (w[signal] !== undefined || !this.isHint[signal]);
+        )
+          signal++;
         if (signal === this.signals) throw new Error(`nothing determines ${this.names[next]}`);
       }
       let other = null;
@@ -227,7 +239,8 @@ export class R1cs {
       const constraint = new Map();
       const put = (terms, scale) => {
         for (const [signal, factor] of terms) {
-          if (!this.isInput(signal)) constraint.set(signal, mod((constraint.get(signal) ?? 0n) + factor * scale));
+          if (!this.isInput(signal))
+            constraint.set(signal, mod((constraint.get(signal) ?? 0n) + factor * scale));
         }
       };
       put(a, right);
@@ -238,9 +251,12 @@ export class R1cs {
     });
     // Constraints with one unknown determine it; the rest, if any, by elimination.
     const constraintsOf = Array.from({ length: this.signals }, () => []);
-    constraints.forEach((constraint, i) => constraint.forEach((_, signal) => constraintsOf[signal].push(i)));
+    constraints.forEach((constraint, i) =>
+      constraint.forEach((_, signal) => constraintsOf[signal].push(i)),
+    );
     const open = new Set();
-    for (let signal = 1; signal < this.signals; signal++) if (!this.isInput(signal)) open.add(signal);
+    for (let signal = 1; signal < this.signals; signal++)
+      if (!this.isInput(signal)) open.add(signal);
     const single = [...constraints.keys()].filter((i) => constraints[i].size === 1);
     while (single.length > 0) {
       const [signal] = constraints[single.pop()].keys();
@@ -264,12 +280,16 @@ export class R1cs {
       if (constraint.size === 0) continue;
       const [signal, value] = constraint.entries().next().value;
       const scale = inverse(value);
-      pivots.push([signal, new Map([...constraint].map(([other, factor]) => [other, mod(factor * scale)]))]);
+      pivots.push([
+        signal,
+        new Map([...constraint].map(([other, factor]) => [other, mod(factor * scale)])),
+      ]);
     }
     // Back substitution: a pivot is determined iff what it leans on is.
     const determined = new Set();
     for (const [signal, pivot] of pivots.reverse()) {
-      if ([...pivot.keys()].every((other) => other === signal || determined.has(other))) determined.add(signal);
+      if ([...pivot.keys()].every((other) => other === signal || determined.has(other)))
+        determined.add(signal);
     }
     return [...open].filter((signal) => !determined.has(signal));
   }

@@ -3,7 +3,17 @@
 import { generator } from "./field.mjs";
 import { load, same, test } from "./harness.mjs";
 import { refused } from "./loose.mjs";
-import { RECEIVED, SENT, changed, flows, genesis, receive, send, sumsHash, sumsOf } from "./model.mjs";
+import {
+  RECEIVED,
+  SENT,
+  changed,
+  flows,
+  genesis,
+  receive,
+  send,
+  sumsHash,
+  sumsOf,
+} from "./model.mjs";
 
 // Every shard has paid every other, and has flows at all levels that a claim passes on.
 function busy(span) {
@@ -29,11 +39,18 @@ for (const span of [1, 2, 3]) {
   const name = `step-sums-${span}`;
   const inputs = (headers, balanced = 1n) => {
     const { money, oldest } = sumsOf(headers, span, balanced);
-    const columns = ["epoch", "time", "supply", "flow"].map((field) => [field, headers.map((header) => header[field])]);
+    const columns = ["epoch", "time", "supply", "flow"].map((field) => [
+      field,
+      headers.map((header) => header[field]),
+    ]);
     return { balanced, money, oldest, ...Object.fromEntries(columns) };
   };
   const accepted = (headers, balanced) =>
-    same(load(name).outputs(inputs(headers, balanced)), [sumsHash(sumsOf(headers, span, balanced))], "the sums");
+    same(
+      load(name).outputs(inputs(headers, balanced)),
+      [sumsHash(sumsOf(headers, span, balanced))],
+      "the sums",
+    );
 
   test(`StepSums(${span}): the sums are those of the headers`, () => {
     const headers = busy(span);

@@ -21,19 +21,27 @@ function attack(name, inputs) {
   if (!opened.has(name)) {
     const folder = join(build, "open");
     mkdirSync(folder, { recursive: true });
-    for (const part of ["lib", "main"]) cpSync(join(build, part), join(folder, part), { recursive: true });
+    for (const part of ["lib", "main"])
+      cpSync(join(build, part), join(folder, part), { recursive: true });
     for (const file of readdirSync(join(folder, "lib"))) {
       const path = join(folder, "lib", file);
       writeFileSync(path, readFileSync(path, "utf8").replace(/^ *[^\n]* === [^\n]*;$/gm, ""));
     }
     circom(modules, folder, `main/${name}.circom`, "O0", "out");
     const place = new Map();
-    for (const line of readFileSync(join(folder, `out/${name}.sym`), "utf8").trim().split("\n")) {
+    for (const line of readFileSync(join(folder, `out/${name}.sym`), "utf8")
+      .trim()
+      .split("\n")) {
       const [, index, , signal] = line.split(",");
       place.set(signal, Number(index));
     }
-    const indices = load(name).r1cs.names.map((names) => (names.length > 0 ? place.get(names[0]) : 0));
-    opened.set(name, { indices, program: new WitnessProgram(join(folder, `out/${name}_js/${name}.wasm`)) });
+    const indices = load(name).r1cs.names.map((names) =>
+      names.length > 0 ? place.get(names[0]) : 0,
+    );
+    opened.set(name, {
+      indices,
+      program: new WitnessProgram(join(folder, `out/${name}_js/${name}.wasm`)),
+    });
   }
   const { indices, program } = opened.get(name);
   const all = program.compute(inputs);
@@ -41,13 +49,20 @@ function attack(name, inputs) {
 }
 
 // Claims with few words.
-const SMALL = [...new Set(rows.map((row) => row.instance))].filter((name) => sizes[name].constraints < 50_000);
+const SMALL = [...new Set(rows.map((row) => row.instance))].filter(
+  (name) => sizes[name].constraints < 50_000,
+);
 
 function inputsOf(row) {
   if (row.inputs) return row.inputs;
-  const { inputs } = rows.find(({ instance, what }) => instance === row.instance && what === row.base);
+  const { inputs } = rows.find(
+    ({ instance, what }) => instance === row.instance && what === row.base,
+  );
   return Object.fromEntries(
-    Object.entries(inputs).map(([name, values]) => [name, values.map((value, i) => row.changes[name]?.[i] ?? value)]),
+    Object.entries(inputs).map(([name, values]) => [
+      name,
+      values.map((value, i) => row.changes[name]?.[i] ?? value),
+    ]),
   );
 }
 
@@ -57,7 +72,11 @@ for (const name of new Set(rows.map((row) => row.instance))) {
     for (const row of rows.filter(({ instance }) => instance === name)) {
       if (row.inputs) {
         load(name).witness(row.inputs);
-        same(load(name).r1cs.violated(attack(name, row.inputs)), [], `${row.what}: by the attacker's program`);
+        same(
+          load(name).r1cs.violated(attack(name, row.inputs)),
+          [],
+          `${row.what}: by the attacker's program`,
+        );
         accepted++;
         continue;
       }
@@ -73,12 +92,17 @@ for (const name of new Set(rows.map((row) => row.instance))) {
 
 for (const name of SMALL) {
   test(`${name}: no signal may be another`, () => {
-    load(name).pinned(rows.find(({ instance }) => instance === name).inputs, { idle: /ratio/, most: 2 });
+    load(name).pinned(rows.find(({ instance }) => instance === name).inputs, {
+      idle: /ratio/,
+      most: 2,
+    });
   });
 
   // The attacker need not go the program's way: the constraints themselves, solved from the inputs, find no witness either.
   test(`${name}: a false claim by the constraints`, () => {
-    const lies = rows.filter(({ instance, what }) => instance === name && /^word \d+ plus 1$/.test(what));
+    const lies = rows.filter(
+      ({ instance, what }) => instance === name && /^word \d+ plus 1$/.test(what),
+    );
     check(lies.length >= 3, "false claims");
     for (const row of lies.slice(0, 3)) {
       const witness = attack(name, inputsOf(row));
@@ -99,8 +123,19 @@ test("MillerProduct: no signal may be another", () => {
   const random = generator(20);
   const some = (n) => Array.from({ length: n }, () => random.element());
   const inputs = {
-    base: 0n, factor: [0n, 1n], point: some(6), line: some(16), key: some(28), root: some(24), f: some(12),
-    quotient: some(228), z: random.element(), value: some(63), power: some(3), nu: some(36), rho: some(3),
+    base: 0n,
+    factor: [0n, 1n],
+    point: some(6),
+    line: some(16),
+    key: some(28),
+    root: some(24),
+    f: some(12),
+    quotient: some(228),
+    z: random.element(),
+    value: some(63),
+    power: some(3),
+    nu: some(36),
+    rho: some(3),
   };
   load("miller-2").pinned(inputs);
   load("miller-2").pinned({ ...inputs, factor: [1n, 0n] });
@@ -158,7 +193,11 @@ test("Comb: the key's digest takes every limb", () => {
     }),
   );
   same(digests.size, 137, "digests");
-  same(load("comb-2").outputs(inputs)[0], load("transcript-digest-136").outputs({ in: values })[0], "Comb's digest");
+  same(
+    load("comb-2").outputs(inputs)[0],
+    load("transcript-digest-136").outputs({ in: values })[0],
+    "Comb's digest",
+  );
 });
 
 test("TranscriptDigest: equal to circomlib's permutation, all elements", () => {
@@ -166,19 +205,31 @@ test("TranscriptDigest: equal to circomlib's permutation, all elements", () => {
   const other = circomlib("circomlib-poseidon-ex-16", "poseidon.circom", text);
   const [one, two] = [load("transcript-digest-16"), load("transcript-digest-17")];
   const values = elements(40, 11);
-  for (const list of [values.slice(0, 17), values.slice(20, 37), new Array(17).fill(P - 1n), new Array(17).fill(0n)]) {
+  for (const list of [
+    values.slice(0, 17),
+    values.slice(20, 37),
+    new Array(17).fill(P - 1n),
+    new Array(17).fill(0n),
+  ]) {
     const first = other.outputs({ inputs: list.slice(0, 16), initialState: 7n });
     same(one.outputs({ in: list.slice(0, 16) }), first.slice(1), "one block");
     const next = first.slice(1).map((value, i) => (i === 0 ? mod(value + list[16]) : value));
-    same(two.outputs({ in: list }), other.outputs({ inputs: next, initialState: first[0] }).slice(1), "two blocks");
+    same(
+      two.outputs({ in: list }),
+      other.outputs({ inputs: next, initialState: first[0] }).slice(1),
+      "two blocks",
+    );
   }
 });
 
 test("TranscriptDigest: no signal may be another, and every element counts", () => {
   const list = elements(20, 12).slice(0, 17);
   load("transcript-digest-17").pinned({ in: list });
-  const digests = new Set([list, ...list.map((_, i) => list.map((value, j) => (i === j ? mod(value + 1n) : value)))]
-    .map((changed) => String(load("transcript-digest-17").outputs({ in: changed })[0])));
+  const digests = new Set(
+    [list, ...list.map((_, i) => list.map((value, j) => (i === j ? mod(value + 1n) : value)))].map(
+      (changed) => String(load("transcript-digest-17").outputs({ in: changed })[0]),
+    ),
+  );
   same(digests.size, 18, "digests");
 });
 
@@ -187,7 +238,8 @@ test("Word: 254 bits, its value at y, its bits for the transcript", () => {
   const random = generator(13);
   const all = LIMBS.map((bits) => (1n << bits) - 1n);
   const limbs = () => LIMBS.map((bits) => random.below(1n << bits));
-  const alone = (i) => LIMBS.map((bits, k) => (BigInt(i) >> 6n === BigInt(k) ? 1n << (BigInt(i) & 63n) : 0n));
+  const alone = (i) =>
+    LIMBS.map((bits, k) => (BigInt(i) >> 6n === BigInt(k) ? 1n << (BigInt(i) & 63n) : 0n));
   const y = random.element();
   const power = [2n, 4n, 6n].map((i) => mod(y ** i));
   const expected = (limb) => {
@@ -195,7 +247,13 @@ test("Word: 254 bits, its value at y, its bits for the transcript", () => {
     const number = limb.reduce((sum, value, k) => sum + (value << BigInt(64 * k)), 0n);
     return [at, number & ((1n << 253n) - 1n), number >> 253n];
   };
-  const cases = [[0n, 0n, 0n, 0n], all, limbs(), limbs(), ...[0, 63, 64, 191, 192, 252, 253].map(alone)];
+  const cases = [
+    [0n, 0n, 0n, 0n],
+    all,
+    limbs(),
+    limbs(),
+    ...[0, 63, 64, 191, 192, 252, 253].map(alone),
+  ];
   for (const limb of cases) same(word.outputs({ limb, power }), expected(limb), `word ${limb}`);
   for (const limb of cases.slice(0, 3)) word.pinned({ limb, power }, { most: 40 });
   for (const [k, bits] of LIMBS.entries()) {
@@ -212,7 +270,10 @@ test("Word: 254 bits, its value at y, its bits for the transcript", () => {
           const place = new RegExp(`wordBit\\[${k}\\]\\[(\\d+)\\]`).exec(name);
           return place ? bit(BigInt(place[1]) + 1n) : undefined;
         };
-        check(word.forged({ limb, power }, word.witness({ limb: all, power }), guess) > 0, `limb ${k} = ${value}`);
+        check(
+          word.forged({ limb, power }, word.witness({ limb: all, power }), guess) > 0,
+          `limb ${k} = ${value}`,
+        );
       }
     }
   }
@@ -223,11 +284,25 @@ test("Words: packs, then spills, 253 an element", () => {
   const random = generator(14);
   const limb = Array.from({ length: 254 }, () => LIMBS.map((bits) => random.below(1n << bits)));
   const out = words.outputs({ limb, power: [0, 0, 0] });
-  same(out.slice(0, 254), limb.map(([low]) => low), "values at 0");
-  const numbers = limb.map((row) => row.reduce((sum, value, k) => sum + (value << BigInt(64 * k)), 0n));
-  same(out.slice(254, 508), numbers.map((number) => number & ((1n << 253n) - 1n)), "packs");
+  same(
+    out.slice(0, 254),
+    limb.map(([low]) => low),
+    "values at 0",
+  );
+  const numbers = limb.map((row) =>
+    row.reduce((sum, value, k) => sum + (value << BigInt(64 * k)), 0n),
+  );
+  same(
+    out.slice(254, 508),
+    numbers.map((number) => number & ((1n << 253n) - 1n)),
+    "packs",
+  );
   const spills = numbers.map((number) => number >> 253n);
-  same(out[508], spills.slice(0, 253).reduce((sum, bit, i) => sum + (bit << BigInt(i)), 0n), "spills");
+  same(
+    out[508],
+    spills.slice(0, 253).reduce((sum, bit, i) => sum + (bit << BigInt(i)), 0n),
+    "spills",
+  );
   same(out[509], spills[253], "the last spill");
 });
 

@@ -4,14 +4,20 @@ import { readFileSync } from "node:fs";
 import { mod } from "./field.mjs";
 
 const ERRORS = [
-  "", "signal not found", "too many signals set", "signal already set", "assertion failed", "not enough memory",
+  "",
+  "signal not found",
+  "too many signals set",
+  "signal already set",
+  "assertion failed",
+  "not enough memory",
   "wrong array size",
 ];
 
 // FNV-1a, 64 bits: how the program finds an input by its name.
 function nameHash(name) {
   let hash = 0xcbf29ce484222325n;
-  for (const byte of Buffer.from(name)) hash = ((hash ^ BigInt(byte)) * 0x100000001b3n) & 0xffffffffffffffffn;
+  for (const byte of Buffer.from(name))
+    hash = ((hash ^ BigInt(byte)) * 0x100000001b3n) & 0xffffffffffffffffn;
   return [Number(hash >> 32n), Number(hash & 0xffffffffn)];
 }
 
@@ -39,7 +45,8 @@ export class WitnessProgram {
       const [high, low] = nameHash(name);
       const flat = [value].flat(Infinity);
       if (flat.length === 0) continue;
-      if (exports.getInputSignalSize(high, low) !== flat.length) throw new Error(`input ${name} has another size`);
+      if (exports.getInputSignalSize(high, low) !== flat.length)
+        throw new Error(`input ${name} has another size`);
       flat.forEach((element, i) => {
         const number = mod(BigInt(element));
         const word = (j) => Number((number >> BigInt(32 * j)) & 0xffffffffn);
@@ -48,11 +55,13 @@ export class WitnessProgram {
         set++;
       });
     }
-    if (set !== exports.getInputSize()) throw new Error(`${set} inputs given, ${exports.getInputSize()} needed`);
+    if (set !== exports.getInputSize())
+      throw new Error(`${set} inputs given, ${exports.getInputSize()} needed`);
     return Array.from({ length: exports.getWitnessSize() }, (_, i) => {
       exports.getWitness(i);
       let value = 0n;
-      for (let j = words - 1; j >= 0; j--) value = (value << 32n) | BigInt(exports.readSharedRWMemory(j) >>> 0);
+      for (let j = words - 1; j >= 0; j--)
+        value = (value << 32n) | BigInt(exports.readSharedRWMemory(j) >>> 0);
       return value;
     });
   }

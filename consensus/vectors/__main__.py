@@ -27,15 +27,24 @@ import vectors_types  # noqa: E402
 #: Each gets whether to write its files, and returns the differences that remain.
 PARTS = {
     "blake3": lambda _: blake3.self_check(),
-    "trie": lambda write: generated.compare("trie/vectors", vectors_trie.files(), write, whole=True),
-    "types": lambda write: [*vectors_types.check_circomlib(), *generated.compare(vectors_types.FOLDER, vectors_types.files(), write)],
+    "trie": lambda write: generated.compare(
+        "trie/vectors", vectors_trie.files(), write, whole=True
+    ),
+    "types": lambda write: [
+        *vectors_types.check_circomlib(),
+        *generated.compare(vectors_types.FOLDER, vectors_types.files(), write),
+    ],
     "formats": lambda _: vectors_rpc.differences(),
     "circuits": lambda write: generated.compare("circuits/lib", circuit_constants.files(), write),
 }
 
 
 def main():
-    parser = argparse.ArgumentParser(usage=argparse.SUPPRESS, description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(
+        usage=argparse.SUPPRESS,
+        description=__doc__,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
     parser.add_argument("parts", nargs="*", default=list(PARTS), help=argparse.SUPPRESS)
     choice = parser.add_mutually_exclusive_group()
     choice.add_argument("--check", action="store_true", help=argparse.SUPPRESS)

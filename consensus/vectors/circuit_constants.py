@@ -29,7 +29,15 @@ import textwrap
 from hashlib import sha256
 from math import gcd
 
-from vectors_types import FIELD, FULL_ROUNDS, JUB, JUB_L, PARTIAL_ROUNDS, poseidon, poseidon_constants
+from vectors_types import (
+    FIELD,
+    FULL_ROUNDS,
+    JUB,
+    JUB_L,
+    PARTIAL_ROUNDS,
+    poseidon,
+    poseidon_constants,
+)
 
 WIDTHS = range(2, 14)
 WINDOWS = 125
@@ -143,9 +151,16 @@ def poseidon_file():
     source = random.Random(1)
     for i, t in enumerate(WIDTHS):
         for _ in range(8):
-            inputs = [source.choice([0, 1, FIELD - 1, source.randrange(FIELD)]) for _ in range(t - 1)]
+            inputs = [
+                source.choice([0, 1, FIELD - 1, source.randrange(FIELD)]) for _ in range(t - 1)
+            ]
             assert hash_by_recurrence(inputs) == poseidon(inputs), t
-        out += [f"    {'} else ' if i else ''}if (t == {t}) {{", "        return [", numbers(recurrence(t)[1]), "        ];"]
+        out += [
+            f"    {'} else ' if i else ''}if (t == {t}) {{",
+            "        return [",
+            numbers(recurrence(t)[1]),
+            "        ];",
+        ]
     return "\n".join([*out, "    }", "    assert(0);", "    return [0];", "}", ""])
 
 
@@ -244,7 +259,9 @@ def is_prime(n):
         odd, twos = odd // 2, twos + 1
     for base in range(3, 83, 2):
         value = pow(base, odd, n)
-        if value not in (1, n - 1) and all((value := value * value % n) != n - 1 for _ in range(twos - 1)):
+        if value not in (1, n - 1) and all(
+            (value := value * value % n) != n - 1 for _ in range(twos - 1)
+        ):
             return False
     return True
 
@@ -261,7 +278,12 @@ def check_twist():
     small = [10069, 5864401, 1875725156269]
     large, rest = divmod(cofactor, small[0] * small[1] * small[2])
     factors = [*small, large, FIELD]
-    assert rest == 0 and large.bit_length() == 178 and all(map(is_prime, factors)) and len(set(factors)) == 5
+    assert (
+        rest == 0
+        and large.bit_length() == 178
+        and all(map(is_prime, factors))
+        and len(set(factors)) == 5
+    )
     for q in factors:
         multiple = 1
         for digit in LOOP:
@@ -323,7 +345,9 @@ def generator_lines():
         if other is None:
             slope = fp2_mul(fp2_mul((3, 0), fp2_mul(x, x)), fp2_inverse(fp2_add(y, y)))
         else:
-            slope = fp2_mul(fp2_add(y, fp2_neg(other[1])), fp2_inverse(fp2_add(x, fp2_neg(other[0]))))
+            slope = fp2_mul(
+                fp2_add(y, fp2_neg(other[1])), fp2_inverse(fp2_add(x, fp2_neg(other[0])))
+            )
         intercept = fp2_add(fp2_mul(slope, x), fp2_neg(y))
         next_x = fp2_add(fp2_mul(slope, slope), fp2_neg(x), fp2_neg((other or at)[0]))
         at = next_x, fp2_add(intercept, fp2_neg(fp2_mul(slope, next_x)))
@@ -348,7 +372,10 @@ def frobenius():
         for j, (a, b) in enumerate(factors):
             # (a + b u) w^j = (a - 9 b) w^j + b w^(j+6), and w^12 = 18 w^6 - 82.
             other = factors[(j + 6) % 12][1]
-            out += [(a - 9 * b if j < 6 else a + 9 * b) % BASE, (-82 * other if j < 6 else other) % BASE]
+            out += [
+                (a - 9 * b if j < 6 else a + 9 * b) % BASE,
+                (-82 * other if j < 6 else other) % BASE,
+            ]
     return out
 
 
@@ -378,14 +405,21 @@ def limbs(value):
 
 def word_function(comment, name, words):
     """A function that gives the limbs of each word, lowest first."""
-    rows = ",\n".join("        [" + ", ".join(f"0x{limb:016x}" for limb in limbs(word)) + "]" for word in words)
+    rows = ",\n".join(
+        "        [" + ", ".join(f"0x{limb:016x}" for limb in limbs(word)) + "]" for word in words
+    )
     return [f"// {comment}", f"function {name}() {{", "    return [", rows, "    ];", "}\n"]
 
 
 def comb_origin():
     """A point of G1 that nobody knows a logarithm of: the first SHA-256(string, count) mod p with an ordinate, the even one."""
     for count in range(256):
-        x = int.from_bytes(sha256(b"smt-node groth16 verifier comb origin " + bytes([count])).digest()) % BASE
+        x = (
+            int.from_bytes(
+                sha256(b"smt-node groth16 verifier comb origin " + bytes([count])).digest()
+            )
+            % BASE
+        )
         y = pow(x**3 + 3, (BASE + 1) // 4, BASE)
         if y * y % BASE == (x**3 + 3) % BASE:
             return x, y if y % 2 == 0 else BASE - y
@@ -395,10 +429,17 @@ def comb_origin():
 def pairing_file():
     check_twist()
     check_residue()
-    out = ["pragma circom 2.1.6;\n", "// Written by consensus/vectors/circuit_constants.py, which says what the numbers are."]
-    out += ["// Four limbs of 64 bits a number, lowest first; an element of Fp2 is two numbers, the real one first.\n"]
+    out = [
+        "pragma circom 2.1.6;\n",
+        "// Written by consensus/vectors/circuit_constants.py, which says what the numbers are.",
+    ]
+    out += [
+        "// Four limbs of 64 bits a number, lowest first; an element of Fp2 is two numbers, the real one first.\n"
+    ]
     out += word_function("The modulus p of the base field.", "pairingModulus", [BASE])
-    out += word_function("b' of the twist y^2 = x^3 + b'.", "twistB", fp2_mul((3, 0), fp2_inverse(XI)))
+    out += word_function(
+        "b' of the twist y^2 = x^3 + b'.", "twistB", fp2_mul((3, 0), fp2_inverse(XI))
+    )
     psi = [*PSI_X, *PSI_Y, PSI2_X, *(c * PSI2_X % BASE for c in PSI_X), *(-c % BASE for c in PSI_Y)]
     comment = "psi(x, y) = ([0, 1] conj x, [2, 3] conj y); psi^2 x = [4] x; psi^3(x, y) = ([5, 6] conj x, [7, 8] conj y)."
     out += word_function(comment, "twistPsi", psi)
@@ -408,8 +449,17 @@ def pairing_file():
     comment = "The 87 lines of the generator of G2: slope and intercept."
     out += word_function(comment, "generatorLines", generator_lines())
     digits = ", ".join(str(digit) for digit in LOOP)
-    out += ["// Signed digits of 6 x + 2 below the leading 1, highest first.", "function loopDigits() {"]
-    out += ["    return [", textwrap.fill(digits, 116, initial_indent=" " * 8, subsequent_indent=" " * 8), "    ];", "}", ""]
+    out += [
+        "// Signed digits of 6 x + 2 below the leading 1, highest first.",
+        "function loopDigits() {",
+    ]
+    out += [
+        "    return [",
+        textwrap.fill(digits, 116, initial_indent=" " * 8, subsequent_indent=" " * 8),
+        "    ];",
+        "}",
+        "",
+    ]
     return "\n".join(out)
 
 

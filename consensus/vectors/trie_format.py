@@ -134,7 +134,9 @@ def end_of(slot, key):
         return "empty slot", b"\0"
     if slot.kind == "inner":
         body = bytes([len(slot.skip)]) + pack(slot.skip)
-        return "diverging skip", b"\3" + body + flags(slot.hashes) + u64(slot.sum) + present(slot.hashes)
+        return "diverging skip", b"\3" + body + flags(slot.hashes) + u64(slot.sum) + present(
+            slot.hashes
+        )
     found, value, total = slot.entries[0]
     if found == key:
         return "included", b"\1" + u64(total) + u16(len(value)) + value

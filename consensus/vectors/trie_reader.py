@@ -32,7 +32,9 @@ class Reader:
     def children(self, bits, count):
         need(bits >> count == 0, "bits without a child")
         hashes = [self.take(32) if bits >> i & 1 else EMPTY for i in range(count)]
-        need(all(h != EMPTY for i, h in enumerate(hashes) if bits >> i & 1), "a child that is empty")
+        need(
+            all(h != EMPTY for i, h in enumerate(hashes) if bits >> i & 1), "a child that is empty"
+        )
         return hashes
 
     def end(self):

@@ -12,7 +12,15 @@ import pathlib
 import re
 
 from blake3 import blake3, last_block
-from vectors_types import FIELD, halves, jub_unpack, jub_verify, leaf as header_leaf, poseidon, poseidon_many
+from vectors_types import (
+    FIELD,
+    halves,
+    jub_unpack,
+    jub_verify,
+    leaf as header_leaf,
+    poseidon,
+    poseidon_many,
+)
 
 FILE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "reference" / "formats.md"
 
@@ -108,7 +116,9 @@ def check_signature(public, message, signature):
     left = times(8 * answer, BASE)
     challenge = hash_mod_order(signature[:32], public, message)
     right = add(times(8, unpack(signature[:32])), times(8 * challenge, unpack(public)))
-    same = (left[0] * right[2] - right[0] * left[2]) % P == 0 and (left[1] * right[2] - right[1] * left[2]) % P == 0
+    same = (left[0] * right[2] - right[0] * left[2]) % P == 0 and (
+        left[1] * right[2] - right[1] * left[2]
+    ) % P == 0
     need(same, "signature does not verify")
 
 
@@ -153,14 +163,20 @@ def bech32m(prefix, data):
         for group in values:
             top = value >> 25
             value = (value & 0x1FFFFFF) << 5 ^ group
-            for i, generator in enumerate((0x3B6A57B2, 0x26508E6D, 0x1EA119FA, 0x3D4233DD, 0x2A1462B3)):
+            for i, generator in enumerate(
+                (0x3B6A57B2, 0x26508E6D, 0x1EA119FA, 0x3D4233DD, 0x2A1462B3)
+            ):
                 if top >> i & 1:
                     value ^= generator
         return value
 
     expanded = [ord(c) >> 5 for c in prefix] + [0] + [ord(c) & 31 for c in prefix]
     check = checksum(expanded + groups + [0] * 6) ^ 0x2BC830A3
-    return prefix + "1" + "".join(CHARACTERS[v] for v in groups + [check >> 5 * (5 - i) & 31 for i in range(6)])
+    return (
+        prefix
+        + "1"
+        + "".join(CHARACTERS[v] for v in groups + [check >> 5 * (5 - i) & 31 for i in range(6)])
+    )
 
 
 def trits(number, count):
@@ -182,7 +198,10 @@ def verify_receipt(H, data, committee, shard, network, keys):
     """The steps of "Receipt": returns the id of the payment and the epoch it is final in."""
     need(len(data) <= 65536, "too long")
     r = Reader(data)
-    need(r.number(4) == network and r.take(5) == shard and r.take(32) == committee, "another committee")
+    need(
+        r.number(4) == network and r.take(5) == shard and r.take(32) == committee,
+        "another committee",
+    )
     need(r.number(1) in keys, "gateway")
     r.take(8)
     root, count = r.take(32), r.number(2)
@@ -200,7 +219,10 @@ def verify_receipt(H, data, committee, shard, network, keys):
     signature = r.take(64)
     signed = r.since(start)
     level, index_in_base_3 = shard[0], int.from_bytes(shard[1:], "little")
-    need(shard_of(H("Address", payer), level) == trits(index_in_base_3, level), "payer of another shard")
+    need(
+        shard_of(H("Address", payer), level) == trits(index_in_base_3, level),
+        "payer of another shard",
+    )
 
     index = r.number(2)
     length = r.number(4)
@@ -232,10 +254,15 @@ def verify_receipt(H, data, committee, shard, network, keys):
         need(count % 8 == 0 or bits[-1] >> count % 8 == 0, "spare bits")
         encoded = r.since(start)
         open_epoch = r.take(8)
-        message = H("Applied", committee + H("BatchHeader", header) + bytes([replica]) + encoded + open_epoch)
+        message = H(
+            "Applied",
+            committee + H("BatchHeader", header) + bytes([replica]) + encoded + open_epoch,
+        )
         check_signature(keys[replica][:32], message, r.take(64))
         epoch = max(epoch, int.from_bytes(open_epoch, "little"))
-    need(r.number(4) == 0, "the example has no hand-overs; vectors_types.py makes receipts with some")
+    need(
+        r.number(4) == 0, "the example has no hand-overs; vectors_types.py makes receipts with some"
+    )
     r.end()
     return H("Payment", payment), epoch
 
@@ -261,7 +288,14 @@ def inner_end(depth, skip, total):
 
 
 def leaf_hash(key, stands, length, depth, total):
-    return blake3(key + stands.ljust(64, b"\0") + bytes([2, depth, 0]) + le(total, 8) + le(length, 2) + bytes(19))
+    return blake3(
+        key
+        + stands.ljust(64, b"\0")
+        + bytes([2, depth, 0])
+        + le(total, 8)
+        + le(length, 2)
+        + bytes(19)
+    )
 
 
 def read_children(r, flags, count):
@@ -311,7 +345,10 @@ def verify_seq(H, data, state_root, newest, slot, value_key, history_keys):
     index, size = r.number(8), r.number(8)
     need(length >= 16 and length % 32 == 16, "length of the history proof")
     hashes = [r.take(32) for _ in range(length // 32)]
-    need(index + 1 == int.from_bytes(epoch, "little") and size == newest and index < size, "place in the history")
+    need(
+        index + 1 == int.from_bytes(epoch, "little") and size == newest and index < size,
+        "place in the history",
+    )
     leaf = blake3(H("EpochTransactions", epoch + transactions + count), key=history_keys[0])
     top = climb(index, size, leaf, hashes, history_keys[1])
     need(H("History", le(size, 8) + top) == commitment, "another history")
@@ -356,7 +393,10 @@ def verify_trie(r, root, supply, address, value_key):
         need(length <= 1024, "value too long")
         stands = r.take(length if length <= VALUE_INLINE else 32)
         other_path = trits(int.from_bytes(other, "big") * 3**PATH >> 256, PATH)
-        need(other != address and other_path[root_depth:depth] == path[root_depth:depth], "other leaf")
+        need(
+            other != address and other_path[root_depth:depth] == path[root_depth:depth],
+            "other leaf",
+        )
         reached = leaf_hash(other, stands, length, depth, total)
     else:
         need(tag == 3, "tag")
@@ -415,11 +455,20 @@ def header_digest(H, data):
     _, supply, _, time, _ = r.take(64), r.number(8), r.take(40), r.number(8), r.take(9)
     committee, following, rules, more = element(r), element(r), r.number(2), element(r)
     need((following, rules, more) == (committee, 1, 0), "what the example does not use")
-    levels = [[(r.number(16), r.number(16), r.number(8)) for _ in range(2)] for _ in range(r.number(4))]
-    flows = [amount for level in reversed(levels) for sent, received, _ in level for amount in (sent, received)]
+    levels = [
+        [(r.number(16), r.number(16), r.number(8)) for _ in range(2)] for _ in range(r.number(4))
+    ]
+    flows = [
+        amount
+        for level in reversed(levels)
+        for sent, received, _ in level
+        for amount in (sent, received)
+    ]
     r.take(32)
     r.end()
-    return committee, header_leaf([address, epoch, time, supply, committee, following, *halves(H("Header", data))], flows)
+    return committee, header_leaf(
+        [address, epoch, time, supply, committee, following, *halves(H("Header", data))], flows
+    )
 
 
 def genesis_hash(H, file, headers, key_hash):
@@ -505,7 +554,9 @@ def check_example(text):
     same("payer's shard at levels 0, 1, 2, 9", ", ".join(words))
 
     def payment(seq):
-        return le(7, 4) + payer_key + le(seq, 8) + payee + le(1000, 8) + le(3, 4) + b"tea" + le(0, 8)
+        return (
+            le(7, 4) + payer_key + le(seq, 8) + payee + le(1000, 8) + le(3, 4) + b"tea" + le(0, 8)
+        )
 
     unsigned = payment(0)
     identity = H("Payment", unsigned)
@@ -519,7 +570,14 @@ def check_example(text):
     half = H("BuiltInObject", le(0, 5) + le(0, 4))[:16]
     table = half + bytes(255 - byte for byte in half)
     arguments = b"\x82" + b"\x66colour" + b"\x63red"
-    called = le(7, 4) + table + payer_key + le(0x1122334455667788, 8) + le(0, 8) + le(1_800_000_120_000_000, 8)
+    called = (
+        le(7, 4)
+        + table
+        + payer_key
+        + le(0x1122334455667788, 8)
+        + le(0, 8)
+        + le(1_800_000_120_000_000, 8)
+    )
     called += le(1_000_000, 8) + le(0, 1) + le(1, 4) + le(len(arguments), 4) + arguments
     same("the object, text", bech32m("smtdev", table))
     same("operation", called)
@@ -528,7 +586,10 @@ def check_example(text):
 
     # The receipt, made.
     shard = le(0, 1) + le(0, 4)
-    committee = H("Committee", le(7, 4) + shard + le(0, 8) + le(len(keys), 4) + b"".join(keys[i] for i in sorted(keys)))
+    committee = H(
+        "Committee",
+        le(7, 4) + shard + le(0, 8) + le(len(keys), 4) + b"".join(keys[i] for i in sorted(keys)),
+    )
     same("committee digest", committee)
     leaf = H("BatchLeaf", signed)
     other = H("BatchLeaf", payment(1) + sign(seed, H("Payment", payment(1))))
@@ -561,12 +622,18 @@ def check_example(text):
     for index, record in keys.items():
         possession = H("Possession", record[:64])
         check_signature(record[:32], possession, record[64:128])
-        need(jub_verify(record[32:64], poseidon(halves(possession)), record[128:]), "possession of the BabyJubJub key")
+        need(
+            jub_verify(record[32:64], poseidon(halves(possession)), record[128:]),
+            "possession of the BabyJubJub key",
+        )
         print(f"ok replica {index} possesses both its keys")
 
     # The roots above the shards.
     headers = [bytes.fromhex(values[f"header of shard {index}, epoch 0"]) for index in range(3)]
-    same("root of the global cut", fold([header_digest(H, header)[1] for header in headers]).to_bytes(32, "big"))
+    same(
+        "root of the global cut",
+        fold([header_digest(H, header)[1] for header in headers]).to_bytes(32, "big"),
+    )
     file = bytes.fromhex(values["genesis file"])
     same("genesis hash", genesis_hash(H, file, headers, 0).to_bytes(32, "big"))
 

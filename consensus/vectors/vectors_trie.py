@@ -80,7 +80,9 @@ def tries():
     yield "key zero, empty value, sum zero", 0, [(zero, b"", 0)]
     yield "smallest and largest key", 0, [(zero, b"a", 1), (ones, b"b", 2)]
     yield "largest sum", 0, [(zero, b"a", 2**64 - 2), (random_key("s"), b"", 1), (ones, b"", 0)]
-    lengths = [(random_key(f"length {n}"), bytes(i % 251 for i in range(n)), n) for n in VALUE_LENGTHS]
+    lengths = [
+        (random_key(f"length {n}"), bytes(i % 251 for i in range(n)), n) for n in VALUE_LENGTHS
+    ]
     yield "values of every form", 0, sorted(lengths)
     yield "longest value", 0, [(random_key("long"), bytes(i % 251 for i in range(1024)), 1)]
     for trits in (1, 4, 5, 6, 100, 104, 105, 106, 107, 150, 160, 161):
@@ -94,7 +96,11 @@ def tries():
     yield "long skips among random keys", 0, entries_of(many, "many")
     step = 2**256 // 3**3
     yield "neighbours", 0, entries_of([key_of(step * 7 + i) for i in range(-9, 10)], "near")
-    yield "full top of three levels", 0, entries_of([key_of(step * i + 1) for i in range(27)], "top")
+    yield (
+        "full top of three levels",
+        0,
+        entries_of([key_of(step * i + 1) for i in range(27)], "top"),
+    )
     yield "random keys", 0, entries_of([random_key(f"random {i}") for i in range(100)], "random")
     yield "a shard, root depth 4", 4, entries_of(shard_keys(4, 40, "shard"), "shard")
 
@@ -114,7 +120,11 @@ def queries(entries):
 
 def path_vectors():
     keys = [bytes(32), key_of(1), b"\xff" * 32, b"\x80" + bytes(31), key_of(2**256 // 3)]
-    keys += [key_of(2**256 // 3 + 1), *pair_sharing(100, "pair 100"), *pair_sharing(161, "pair 161")]
+    keys += [
+        key_of(2**256 // 3 + 1),
+        *pair_sharing(100, "pair 100"),
+        *pair_sharing(161, "pair 161"),
+    ]
     keys += [random_key(f"path {i}") for i in range(10)]
     return [{"key": k.hex(), "trits": "".join(map(str, path_of(k)))} for k in keys]
 
@@ -148,7 +158,13 @@ def chunk_vectors(roots):
     for name, root in roots:
         count = len(root.entries)
         for entries_max in (1, 4, 10_000):
-            if entries_max > 1 and count <= 1 or entries_max == 4 >= count or entries_max == 1 and count > 40:
+            if (
+                entries_max > 1
+                and count <= 1
+                or entries_max == 4 >= count
+                or entries_max == 1
+                and count > 40
+            ):
                 continue
             chunks = trie_chunks.chunks_of(root, entries_max)
             assert all(trie_chunks.verify(chunk) == (root.hash, root.sum) for chunk in chunks), name
@@ -164,7 +180,9 @@ def history_vectors():
     """Histories around powers of two: every proof of the short ones, some of the long ones."""
     for size in (*range(10), 15, 16, 17, 33, 64, 100):
         entries = tuple(blake3(f"history {i}".encode()) for i in range(size))
-        some = [m for m in range(size + 1) if size < 10 or m in (0, 1, 8, 15, size // 2, size - 1, size)]
+        some = [
+            m for m in range(size + 1) if size < 10 or m in (0, 1, 8, 15, size // 2, size - 1, size)
+        ]
         yield {
             "entries": [entry.hex() for entry in entries],
             "root": trie_history.root(entries).hex(),

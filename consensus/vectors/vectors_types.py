@@ -253,7 +253,15 @@ FULL_ROUNDS = 8
 def grain(width, partial):
     """Bits of the Grain LFSR, self-shrunk, as the Poseidon paper's appendix says."""
     bits = []
-    for value, size in ((1, 2), (0, 4), (254, 12), (width, 12), (FULL_ROUNDS, 10), (partial, 10), (2**30 - 1, 30)):
+    for value, size in (
+        (1, 2),
+        (0, 4),
+        (254, 12),
+        (width, 12),
+        (FULL_ROUNDS, 10),
+        (partial, 10),
+        (2**30 - 1, 30),
+    ):
         bits += [int(b) for b in f"{value:0{size}b}"]
 
     def step():
@@ -374,7 +382,9 @@ def jub_verify(public, message, signature):
     if a is None or r is None or s >= JUB_L:
         return False
     a8 = JUB.mul(8, a)
-    return a8 != (0, 1) and JUB.mul(s, JUB.base) == JUB.add(r, JUB.mul(jub_challenge(r, a, message), a8))
+    return a8 != (0, 1) and JUB.mul(s, JUB.base) == JUB.add(
+        r, JUB.mul(jub_challenge(r, a, message), a8)
+    )
 
 
 def halves(data):
@@ -395,7 +405,11 @@ def bech32m(prefix, data):
         for i, g in enumerate((0x3B6A57B2, 0x26508E6D, 0x1EA119FA, 0x3D4233DD, 0x2A1462B3)):
             check ^= g if top >> i & 1 else 0
     check ^= 0x2BC830A3
-    return prefix + "1" + "".join(charset[v] for v in values + [check >> 5 * (5 - i) & 31 for i in range(6)])
+    return (
+        prefix
+        + "1"
+        + "".join(charset[v] for v in values + [check >> 5 * (5 - i) & 31 for i in range(6)])
+    )
 
 
 def trits(address, level):
@@ -415,7 +429,11 @@ ORIGIN = "consensus/vectors/vectors_types.py"
 def domains_file():
     inputs = [b"", b"x", bytes(i % 251 for i in range(1500))]
     rows = [
-        {"name": name, "context": context_of(name), "digests": [digest(name, data).hex() for data in inputs]}
+        {
+            "name": name,
+            "context": context_of(name),
+            "digests": [digest(name, data).hex() for data in inputs],
+        }
         for name in DOMAINS
     ]
     return {"origin": ORIGIN, "inputs": [data.hex() for data in inputs], "domains": rows}
@@ -425,7 +443,12 @@ def addresses_file():
     def row(address, public=None):
         words = [word_text(trits(address, level)) for level in range(10)]
         texts = {"smt": bech32m("smt", address), "smtdev": bech32m("smtdev", address)}
-        return {"public": public and public.hex(), "address": address.hex(), **texts, "words": words}
+        return {
+            "public": public and public.hex(),
+            "address": address.hex(),
+            **texts,
+            "words": words,
+        }
 
     rows = []
     for i in range(1, 9):
@@ -476,10 +499,22 @@ def ed25519_file():
     add("key with torsion", twisted, message, made(scalar, twisted, ed_pack(r), nonce, message))
     r_twisted = ed_pack(ED.add(r, torsion))
     add("R with torsion", plain, message, made(scalar, plain, r_twisted, nonce, message))
-    add("key and R with torsion", twisted, message, made(scalar, twisted, r_twisted, nonce, message))
+    add(
+        "key and R with torsion", twisted, message, made(scalar, twisted, r_twisted, nonce, message)
+    )
     for r_bytes in weak:
-        add(f"small-order R {r_bytes.hex()}", plain, message, made(scalar, plain, r_bytes, 0, message))
-        add(f"key with torsion, small-order R {r_bytes.hex()}", twisted, message, made(scalar, twisted, r_bytes, 0, message))
+        add(
+            f"small-order R {r_bytes.hex()}",
+            plain,
+            message,
+            made(scalar, plain, r_bytes, 0, message),
+        )
+        add(
+            f"key with torsion, small-order R {r_bytes.hex()}",
+            twisted,
+            message,
+            made(scalar, twisted, r_bytes, 0, message),
+        )
     off = next(n for n in range(2, 99) if ed_x(n, 0) is None).to_bytes(32, "little")
     add("R is no curve point", plain, message, off + signature[32:])
     add("key is no curve point", off, message, signature)
@@ -488,8 +523,16 @@ def ed25519_file():
     above = (P + large).to_bytes(32, "little")
     add(f"key y = p + {large}", above, message, signature)
     add(f"R y = p + {large}", plain, message, above + signature[32:])
-    keys = [{"seed": (bytes([i]) * 32).hex(), "public": ed_public(bytes([i]) * 32).hex()} for i in range(1, 9)]
-    return {"origin": ORIGIN, "weak": [data.hex() for data in weak], "keys": keys, "signatures": rows}
+    keys = [
+        {"seed": (bytes([i]) * 32).hex(), "public": ed_public(bytes([i]) * 32).hex()}
+        for i in range(1, 9)
+    ]
+    return {
+        "origin": ORIGIN,
+        "weak": [data.hex() for data in weak],
+        "keys": keys,
+        "signatures": rows,
+    }
 
 
 def jub_file():
@@ -509,7 +552,9 @@ def jub_file():
     return {
         "origin": ORIGIN,
         "keys": rows,
-        "lists": [{"inputs": list(map(str, items)), "hash": str(poseidon_many(items))} for items in lists],
+        "lists": [
+            {"inputs": list(map(str, items)), "hash": str(poseidon_many(items))} for items in lists
+        ],
     }
 
 
@@ -521,11 +566,23 @@ def payments():
     seeds = [bytes([i]) * 32 for i in range(1, 40)]
     home = trits(digest("Address", ed_public(seeds[0])), 1)
     payers = [seed for seed in seeds if trits(digest("Address", ed_public(seed)), 1) == home][:3]
-    fields = [(0, 1, b"", 0), (3, 2**64 - 1, bytes(range(64)), 2**40), (2**63, 1_000_000, "für 7 €".encode(), 17)]
+    fields = [
+        (0, 1, b"", 0),
+        (3, 2**64 - 1, bytes(range(64)), 2**40),
+        (2**63, 1_000_000, "für 7 €".encode(), 17),
+    ]
     rows = []
     for seed, (seq, amount, memo, nonce) in zip(payers, fields):
         payee = digest("Address", ed_public(bytes([0x55]) * 32))
-        body = u32(NETWORK) + ed_public(seed) + u64(seq) + payee + u64(amount) + many(map(u8, memo)) + u64(nonce)
+        body = (
+            u32(NETWORK)
+            + ed_public(seed)
+            + u64(seq)
+            + payee
+            + u64(amount)
+            + many(map(u8, memo))
+            + u64(nonce)
+        )
         name = digest("Payment", body)
         signature = ed_sign(seed, name)
         rows.append(
@@ -550,7 +607,12 @@ def replica_keys(i):
     ed, jub = ed_public(bytes([0x10 + i]) * 32), jub_public(bytes([0x20 + i]) * 32)
     possession = digest("Possession", ed + jub)
     field = poseidon(halves(possession))
-    return ed + jub + ed_sign(bytes([0x10 + i]) * 32, possession) + jub_sign(bytes([0x20 + i]) * 32, field)
+    return (
+        ed
+        + jub
+        + ed_sign(bytes([0x10 + i]) * 32, possession)
+        + jub_sign(bytes([0x20 + i]) * 32, field)
+    )
 
 
 def records_file():
@@ -573,16 +635,25 @@ def records_file():
         body = committee + header_digest + u8(replica) + bitmap(bits) + u64(4 + replica)
         applied = digest("Applied", body)
         signature = ed_sign(key, applied)
-        parts.append((applied, u8(replica) + bitmap(bits) + u64(4 + replica) + signature, body + signature))
+        parts.append(
+            (applied, u8(replica) + bitmap(bits) + u64(4 + replica) + signature, body + signature)
+        )
     receipts = []
     for index, siblings in ((1, [leaves[0], leaves[2]]), (2, [pair])):
         path = u16(index) + many(siblings)
         data = header + signed[index] + path + many(part for _, part, _ in parts) + many([])
-        receipts.append({"index": index, "epoch": 6, "payment": rows[index]["id"], "bytes": data.hex()})
+        receipts.append(
+            {"index": index, "epoch": 6, "payment": rows[index]["id"], "bytes": data.hex()}
+        )
     return {
         "origin": ORIGIN,
         "payments": rows,
-        "committee": {"shard": word_text(home), "members": members.hex(), "digest": committee.hex(), "element": str(element)},
+        "committee": {
+            "shard": word_text(home),
+            "members": members.hex(),
+            "digest": committee.hex(),
+            "element": str(element),
+        },
         "batch": {"root": root.hex(), "digest": header_digest.hex(), "bytes": batch.hex()},
         "votes": votes,
         "applied": [{"digest": d.hex(), "bytes": whole.hex()} for d, _, whole in parts],
@@ -610,12 +681,25 @@ def seat_records(home, signed):
     for number, seats in enumerate([(0, 1), (1, 2)]):
         (_, _, element), (members, _, following) = committees[number : number + 2]
         signers = [(seat, terms[number][1][seat]) for seat in seats]
-        data, _, _, signatures = signed_header(home, terms[number + 1][0] - 1, element, following, signers)
+        data, _, _, signatures = signed_header(
+            home, terms[number + 1][0] - 1, element, following, signers
+        )
         hand_overs.append(data + signatures + members)
     receipts = []
-    for number, ((since, holders), (_, name, _), epoch) in enumerate(zip(terms, committees, (4, 7, 12))):
+    for number, ((since, holders), (_, name, _), epoch) in enumerate(
+        zip(terms, committees, (4, 7, 12))
+    ):
         stamp = u64(99) + dense(1_770_000_000_000_000, home[0], 1, 3)
-        header = u32(NETWORK) + shard(home) + name + u8(1) + u64(0) + digest("BatchLeaf", signed) + u16(1) + stamp
+        header = (
+            u32(NETWORK)
+            + shard(home)
+            + name
+            + u8(1)
+            + u64(0)
+            + digest("BatchLeaf", signed)
+            + u16(1)
+            + stamp
+        )
         parts = []
         for seat in (0, 2):
             part = u8(seat) + bitmap([1]) + u64(epoch)
@@ -623,18 +707,49 @@ def seat_records(home, signed):
             parts.append(part + ed_sign(bytes([0x10 + holders[seat]]) * 32, applied))
         data = header + signed + u16(0) + many([]) + many(parts) + many(hand_overs[: number + 1])
         until = terms[number + 1][0] - 1 if number < 2 else None
-        receipts.append({"epoch": epoch, "since": since, "until": until, "committee": name.hex(), "bytes": data.hex()})
+        receipts.append(
+            {
+                "epoch": epoch,
+                "since": since,
+                "until": until,
+                "committee": name.hex(),
+                "bytes": data.hex(),
+            }
+        )
     change = u8(0) + u8(2) + ed_public(bytes([0x12]) * 32) + replica_keys(3)
     stamp, log = u64(12) + dense(1_770_000_000_500_000, home[0], 1, 0), u64(77) + blake3(b"entry")
-    report = u32(NETWORK) + shard(home) + committees[0][1] + u64(2) + u32(0) + u8(1) + blake3(b"base") + 3 * many([])
+    report = (
+        u32(NETWORK)
+        + shard(home)
+        + committees[0][1]
+        + u64(2)
+        + u32(0)
+        + u8(1)
+        + blake3(b"base")
+        + 3 * many([])
+    )
     report += stamp + log + u8(0) + many([change, u8(1) + u16(2)])
-    value = u32(NETWORK) + shard(home) + u64(2) + blake3(b"base") + 3 * many([]) + stamp + log + u64(1) + u8(1) + u8(0)
+    value = (
+        u32(NETWORK)
+        + shard(home)
+        + u64(2)
+        + blake3(b"base")
+        + 3 * many([])
+        + stamp
+        + log
+        + u64(1)
+        + u8(1)
+        + u8(0)
+    )
     value += u8(1) + change
     name = digest("Report", report)
     return {
         "hand_overs": [data.hex() for data in hand_overs],
         "receipts": receipts,
-        "report": {"digest": name.hex(), "bytes": (report + ed_sign(bytes([0x11]) * 32, name)).hex()},
+        "report": {
+            "digest": name.hex(),
+            "bytes": (report + ed_sign(bytes([0x11]) * 32, name)).hex(),
+        },
         "value": {"digest": digest("CutValue", value).hex(), "bytes": value.hex()},
     }
 
@@ -643,16 +758,36 @@ def log_records(home, committee):
     """Three operations of one caller, the entry with them, and a vote for it."""
     seed, signer = bytes([0x44]) * 32, bytes([0x11]) * 32
     operations, items = [], []
-    for seq, (method, arguments) in enumerate([(1, b"\x82aaab"), (5, b""), (2**32 - 1, bytes(range(256)) * 32)]):
-        body = u32(NETWORK) + bytes([0x66]) * 32 + ed_public(seed) + u64(0x0102030405060708) + u64(seq)
-        body += u64(1_770_000_120_000_000) + u64(10**6) + u8(seq % 2) + u32(method) + many(map(u8, arguments))
+    for seq, (method, arguments) in enumerate(
+        [(1, b"\x82aaab"), (5, b""), (2**32 - 1, bytes(range(256)) * 32)]
+    ):
+        body = (
+            u32(NETWORK) + bytes([0x66]) * 32 + ed_public(seed) + u64(0x0102030405060708) + u64(seq)
+        )
+        body += (
+            u64(1_770_000_120_000_000)
+            + u64(10**6)
+            + u8(seq % 2)
+            + u32(method)
+            + many(map(u8, arguments))
+        )
         name = digest("Operation", body)
         signed = body + ed_sign(seed, name)
         operations.append({"id": name.hex(), "bytes": signed.hex()})
         items.append(u8(0) + signed)
     leaves = [digest("EntryItem", item) for item in items]
     root = digest("BatchNode", digest("BatchNode", leaves[0] + leaves[1]) + leaves[2])
-    header = u32(NETWORK) + shard(home) + committee + u64(9) + u8(1) + u64(77) + blake3(b"before") + root + u16(3)
+    header = (
+        u32(NETWORK)
+        + shard(home)
+        + committee
+        + u64(9)
+        + u8(1)
+        + u64(77)
+        + blake3(b"before")
+        + root
+        + u16(3)
+    )
     header += u64(1235) + dense(1_770_000_002_000_000, home[0], 1, 4) + blake3(b"salt")
     name = digest("EntryHeader", header)
     vote = committee + u64(9) + u64(77) + name + u8(1) + u8(1)
@@ -672,18 +807,31 @@ def parcel_chains():
     """The chain of a channel after a parcel with the first credit of `history_records`, and after another with the next two."""
     credits = [record[1:] for record in history_records()[:3]]
     first = digest("OutboxChain", u64(0) + bytes(16) + bytes(32) + many(credits[:1]))
-    second = digest("OutboxChain", u64(1) + (100).to_bytes(16, "little") + first + many(credits[1:]))
+    second = digest(
+        "OutboxChain", u64(1) + (100).to_bytes(16, "little") + first + many(credits[1:])
+    )
     return [first.hex(), second.hex()]
 
 
 def history_records():
     """An object's call with money, the answer to it, its refusal, an operation with an event, and one that has failed."""
-    one, other, text = bytes([1]) * 16 + bytes([254]) * 16, bytes([2]) * 16 + bytes([253]) * 16, lambda data: many(map(u8, data))
+    one, other, text = (
+        bytes([1]) * 16 + bytes([254]) * 16,
+        bytes([2]) * 16 + bytes([253]) * 16,
+        lambda data: many(map(u8, data)),
+    )
     message = digest("ObjectPayment", one + u64(5))
     reply = other + u64(5) + digest("ObjectPayment", message) + one
     operation = u8(1) + bytes([3]) * 32 + u64(77)
     return [
-        u8(0) + one + u64(5) + message + other + u64(100) + u8(0) + text(b"\xff" + u32(2) + b"\x81\x07"),
+        u8(0)
+        + one
+        + u64(5)
+        + message
+        + other
+        + u64(100)
+        + u8(0)
+        + text(b"\xff" + u32(2) + b"\x81\x07"),
         u8(0) + reply + u64(0) + u8(1) + text(b"\xf6"),
         u8(0) + reply + u64(100) + u8(2) + text(b"sold_out") + text(b"too late"),
         operation + u8(1) + text(b"\xf6") + many([one + text(b"sold") + text(b"\x07")]),
@@ -693,7 +841,13 @@ def history_records():
 
 def leaf(fields, flows):
     """The Poseidon digest of a header. Its flows are filled up to nine levels."""
-    return poseidon([int.from_bytes(b"smt header", "big"), *fields, poseidon_many(flows + [0] * (36 - len(flows)))])
+    return poseidon(
+        [
+            int.from_bytes(b"smt header", "big"),
+            *fields,
+            poseidon_many(flows + [0] * (36 - len(flows))),
+        ]
+    )
 
 
 def claim():
@@ -712,7 +866,9 @@ def claim():
         padded = roots
         for empty in padding[level:]:
             padded = [poseidon([root, empty, empty]) for root in padded]
-        hashes.append({"hash": str(poseidon([int.from_bytes(b"smt claim", "big"), keys, *padded, sums]))})
+        hashes.append(
+            {"hash": str(poseidon([int.from_bytes(b"smt claim", "big"), keys, *padded, sums]))}
+        )
     return {"bytes": data.hex(), "keys": str(keys), "by_level": hashes}
 
 
@@ -722,25 +878,59 @@ def signed_header(home, epoch, element, following, signers):
     entries = [(2**64 + 1, 5, 2), (0, 2**127, 1)]
     time = (1_770_000_001_000_000, home[0], 2, 9)
     links = digest("Links", many([]))
-    data = u32(NETWORK) + shard(home) + u64(epoch) + names["predecessor"] + names["state"] + u64(10**15) + names["vector"]
-    data += u64(1234) + dense(*time) + element.to_bytes(32, "big") + following.to_bytes(32, "big") + u16(0) + bytes(32)
+    data = (
+        u32(NETWORK)
+        + shard(home)
+        + u64(epoch)
+        + names["predecessor"]
+        + names["state"]
+        + u64(10**15)
+        + names["vector"]
+    )
+    data += (
+        u64(1234)
+        + dense(*time)
+        + element.to_bytes(32, "big")
+        + following.to_bytes(32, "big")
+        + u16(0)
+        + bytes(32)
+    )
     # One level; a level is two entries without a count of their own.
-    data += u32(1) + b"".join(u128(sent) + u128(received) + u64(epoch) for sent, received, epoch in entries)
+    data += u32(1) + b"".join(
+        u128(sent) + u128(received) + u64(epoch) for sent, received, epoch in entries
+    )
     data += links
     digest_blake3 = digest("Header", data)
-    fields = [NETWORK << 40 | 1 << 32 | home[0], epoch, time[0], 10**15, element, following, *halves(digest_blake3)]
+    fields = [
+        NETWORK << 40 | 1 << 32 | home[0],
+        epoch,
+        time[0],
+        10**15,
+        element,
+        following,
+        *halves(digest_blake3),
+    ]
     digest_poseidon = leaf(fields, [amount for entry in entries for amount in entry[:2]])
     signatures = [
-        u8(seat) + ed_sign(bytes([0x10 + i]) * 32, digest_blake3) + jub_sign(bytes([0x20 + i]) * 32, digest_poseidon)
+        u8(seat)
+        + ed_sign(bytes([0x10 + i]) * 32, digest_blake3)
+        + jub_sign(bytes([0x20 + i]) * 32, digest_poseidon)
         for seat, i in signers
     ]
     return data, digest_blake3, digest_poseidon, many(signatures)
 
 
 def snapshot_header(home, element):
-    data, digest_blake3, digest_poseidon, signatures = signed_header(home, 3, element, element, [(0, 0), (1, 1)])
+    data, digest_blake3, digest_poseidon, signatures = signed_header(
+        home, 3, element, element, [(0, 0), (1, 1)]
+    )
     certified = data + many([]) + signatures
-    return {"bytes": data.hex(), "digest": digest_blake3.hex(), "poseidon": str(digest_poseidon), "certified": certified.hex()}
+    return {
+        "bytes": data.hex(),
+        "digest": digest_blake3.hex(),
+        "poseidon": str(digest_poseidon),
+        "certified": certified.hex(),
+    }
 
 
 FILES = {
@@ -781,5 +971,8 @@ def poseidon_parameters():
 
 
 def files():
-    vectors = {name: json.dumps(make(), indent=1, ensure_ascii=False) + "\n" for name, make in FILES.items()}
+    vectors = {
+        name: json.dumps(make(), indent=1, ensure_ascii=False) + "\n"
+        for name, make in FILES.items()
+    }
     return vectors | {"crypto/src/poseidon/parameters.bin": poseidon_parameters()}

@@ -6,8 +6,23 @@ import { isCurrent } from "./light.js";
 
 process.chdir(import.meta.dirname);
 
-const options = { bundle: true, minify: true, format: "esm", target: "es2022", tsconfig: "tsconfig.json", write: false, metafile: true, legalComments: "none" };
-const built = await build({ entryPoints: ["src/app.tsx"], outdir: "dist", loader: { ".woff2": "dataurl" }, absWorkingDir: import.meta.dirname, ...options });
+const options = {
+  bundle: true,
+  minify: true,
+  format: "esm",
+  target: "es2022",
+  tsconfig: "tsconfig.json",
+  write: false,
+  metafile: true,
+  legalComments: "none",
+};
+const built = await build({
+  entryPoints: ["src/app.tsx"],
+  outdir: "dist",
+  loader: { ".woff2": "dataurl" },
+  absWorkingDir: import.meta.dirname,
+  ...options,
+});
 const styles = built.outputFiles.find(({ path }) => path.endsWith(".css")).text;
 const files = {
   "dist/explorer.js": withNotices(built),
@@ -20,9 +35,11 @@ function fail(message) {
 }
 
 if (process.argv.includes("--check")) {
-  if (!isCurrent()) fail("dist/light.wasm is not of the sources here: run 'scripts/generate light-client --embed'");
+  if (!isCurrent())
+    fail("dist/light.wasm is not of the sources here: run 'scripts/generate light-client --embed'");
   for (const [file, text] of Object.entries(files)) {
-    if (readFileSync(file, "utf8") !== text) fail(`${file} is not what the sources give: run 'npm run build'`);
+    if (readFileSync(file, "utf8") !== text)
+      fail(`${file} is not what the sources give: run 'npm run build'`);
   }
 } else {
   for (const [file, text] of Object.entries(files)) writeFileSync(file, text);

@@ -9,7 +9,8 @@ const noted = join(import.meta.dirname, "dist/light.sources");
 /** One hash of all that the module is made of. */
 export function sources() {
   const folders = ["trie/proof/src", "zk/verify/src", "zk/verify/keys", "zk/verify/wasm/src"];
-  const inside = (folder) => readdirSync(join(root, folder), { recursive: true }).map((name) => `${folder}/${name}`);
+  const inside = (folder) =>
+    readdirSync(join(root, folder), { recursive: true }).map((name) => `${folder}/${name}`);
   const files = folders.flatMap(inside).filter((name) => /\.(rs|vk)$/.test(name));
   const hash = createHash("sha256");
   for (const file of files.sort()) hash.update(`${file}\n`).update(readFileSync(join(root, file)));

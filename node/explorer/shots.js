@@ -16,12 +16,18 @@ async function shootAll(tab, views) {
   for (const [name, link] of Object.entries(views)) {
     if (process.env.VIEWS && !process.env.VIEWS.split(",").includes(name)) continue;
     await show(tab, link);
-    for (const [size, width] of [["phone", 390], ["desktop", 1280]]) {
+    for (const [size, width] of [
+      ["phone", 390],
+      ["desktop", 1280],
+    ]) {
       await tab.setViewportSize({ width, height: 800 });
       for (const colorScheme of ["light", "dark"]) {
         await tab.emulateMedia({ colorScheme });
         await tab.waitForTimeout(200);
-        await tab.screenshot({ path: `out/shots/${name}-${size}-${colorScheme}.png`, fullPage: true });
+        await tab.screenshot({
+          path: `out/shots/${name}-${size}-${colorScheme}.png`,
+          fullPage: true,
+        });
       }
     }
   }
@@ -31,8 +37,16 @@ async function forReview(tab, url) {
   await shootAll(tab, { empty: "#/", "empty-wallet": "#/wallet" });
   const links = await startTraffic(tab, url);
   const shard = await tab.locator(".cell").first().getAttribute("href");
-  const sections = ["payments", "objects", "triangle", "operators", "replicas", "proof"].map((name) => [name, `#/${name}`]);
-  await shootAll(tab, { ...links, shard, ...Object.fromEntries(sections), wallet: "#/wallet/dev0", network: "#/" });
+  const sections = ["payments", "objects", "triangle", "operators", "replicas", "proof"].map(
+    (name) => [name, `#/${name}`],
+  );
+  await shootAll(tab, {
+    ...links,
+    shard,
+    ...Object.fromEntries(sections),
+    wallet: "#/wallet/dev0",
+    network: "#/",
+  });
 }
 
 async function forBook(tab, url) {
@@ -40,16 +54,23 @@ async function forBook(tab, url) {
   const { payment } = await startTraffic(tab, url);
   // The charts need some history.
   await tab.waitForTimeout(80_000);
-  for (const [name, link, height] of [["network", "#/", 1150], ["payment", payment, 800]]) {
+  for (const [name, link, height] of [
+    ["network", "#/", 1150],
+    ["payment", payment, 800],
+  ]) {
     await tab.setViewportSize({ width: 1280, height });
     await show(tab, link);
     await tab.screenshot({ path: `../../docs/pictures/${name}.jpg`, quality: 90 });
   }
 }
 
-await withNetwork(flags.filter((flag) => flag !== "--book"), ([url]) => withTab(async (tab) => {
-  await tab.goto(`${url}#/proof`);
-  await tab.click("text=I have compared it: pin it");
-  await tab.waitForSelector("text=Forget the pinned hash");
-  await (flags.includes("--book") ? forBook : forReview)(tab, url);
-}));
+await withNetwork(
+  flags.filter((flag) => flag !== "--book"),
+  ([url]) =>
+    withTab(async (tab) => {
+      await tab.goto(`${url}#/proof`);
+      await tab.click("text=I have compared it: pin it");
+      await tab.waitForSelector("text=Forget the pinned hash");
+      await (flags.includes("--book") ? forBook : forReview)(tab, url);
+    }),
+);

@@ -8,14 +8,20 @@ const { CHROMIUM = "/usr/bin/chromium" } = process.env;
 
 /** Runs `smt-node dev` with these flags while `use` runs. With SMT_CIRCUITS, the network is proven. */
 export async function withNetwork(flags, use) {
-  const proving = circuits && !flags.some((flag) => flag.startsWith("--circuits")) ? ["--circuits", circuits] : [];
+  const proving =
+    circuits && !flags.some((flag) => flag.startsWith("--circuits"))
+      ? ["--circuits", circuits]
+      : [];
   const { node, urls } = await launch(...proving, ...flags);
   await use(urls, node.pid).finally(() => node.kill());
 }
 
 /** Runs a browser with one tab while `use` runs. The tab gets the files of dist instead of those that the node has embedded. */
 export async function withTab(use) {
-  const browser = await chromium.launch({ executablePath: CHROMIUM, args: ["--no-sandbox", "--font-render-hinting=none", "--disable-lcd-text"] });
+  const browser = await chromium.launch({
+    executablePath: CHROMIUM,
+    args: ["--no-sandbox", "--font-render-hinting=none", "--disable-lcd-text"],
+  });
   const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
   await context.route(/\.(js|css|wasm)$/, (route) => {
     const path = join(import.meta.dirname, "dist", basename(route.request().url()));

@@ -31,25 +31,58 @@ class Library(NamedTuple):
 
 
 def cargo(*words):
-    return subprocess.run(["cargo", *words, "--locked"], cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True).stdout
+    return subprocess.run(
+        ["cargo", *words, "--locked"], cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True
+    ).stdout
 
 
 def texts_of(crate):
     folder = Path(crate["manifest_path"]).parent
     # Files named COPYING in subfolders are about tools that are not compiled, or offer the GPL as an alternative.
-    files = [*folder.glob("COPY*"), *(file for file in folder.rglob("*") if re.match("(un)?licen[cs]e|notice", file.name, re.I))]
-    texts = tuple(file.read_text(errors="replace").strip() for file in sorted(files) if file.is_file())
-    authors = ", ".join(crate["authors"]) or f"the authors of {crate['repository'] or crate['name']}"
-    return texts or (f"By {authors}, under {crate['license']}. The crate has no licence file; see https://spdx.org/licenses.",)
+    files = [
+        *folder.glob("COPY*"),
+        *(
+            file
+            for file in folder.rglob("*")
+            if re.match("(un)?licen[cs]e|notice", file.name, re.I)
+        ),
+    ]
+    texts = tuple(
+        file.read_text(errors="replace").strip() for file in sorted(files) if file.is_file()
+    )
+    authors = (
+        ", ".join(crate["authors"]) or f"the authors of {crate['repository'] or crate['name']}"
+    )
+    return texts or (
+        f"By {authors}, under {crate['license']}. The crate has no licence file; see https://spdx.org/licenses.",
+    )
 
 
 def crates():
     """Those of the programs, and of the light client that smt-node embeds."""
-    tree = cargo("tree", "-p", "smt-node", "-p", "smt-bench", "-p", "smt-verify-wasm", "--target", TARGET, "--edges", "normal", "--prefix", "none")
+    tree = cargo(
+        "tree",
+        "-p",
+        "smt-node",
+        "-p",
+        "smt-bench",
+        "-p",
+        "smt-verify-wasm",
+        "--target",
+        TARGET,
+        "--edges",
+        "normal",
+        "--prefix",
+        "none",
+    )
     used = set(re.findall(r"^(\S+) v(\S+)", tree, re.M))
-    for crate in json.loads(cargo("metadata", "--format-version", "1", "--filter-platform", TARGET))["packages"]:
+    for crate in json.loads(
+        cargo("metadata", "--format-version", "1", "--filter-platform", TARGET)
+    )["packages"]:
         if crate["source"] and (crate["name"], crate["version"]) in used:
-            yield Library("crates.io", crate["name"], crate["version"], crate["license"], texts_of(crate))
+            yield Library(
+                "crates.io", crate["name"], crate["version"], crate["license"], texts_of(crate)
+            )
 
 
 def packages():
@@ -59,7 +92,9 @@ def packages():
         if not notices:
             sys.exit(f"error: {bundle} names no packages")
         for name, version, text in notices:
-            yield Library("npm", name, version, locked[f"node_modules/{name}"].get("license"), (text,))
+            yield Library(
+                "npm", name, version, locked[f"node_modules/{name}"].get("license"), (text,)
+            )
 
 
 def main():

@@ -24,7 +24,15 @@ import tomllib
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-TEST_TOOLS = ["consensus/sim", "gossip/hostile", "node/fuzz", "node/harness", "benches", "sdk/examples", "sdk/fixtures"]
+TEST_TOOLS = [
+    "consensus/sim",
+    "gossip/hostile",
+    "node/fuzz",
+    "node/harness",
+    "benches",
+    "sdk/examples",
+    "sdk/fixtures",
+]
 
 NOISE = re.compile(
     r'//[^\n]*|/\*.*?\*/|b?r(#*)".*?"\1|b?"(?:\\.|[^"\\])*"|b?\'(?:\\.[^\']*|[^\\\'])\'', re.S
@@ -51,7 +59,10 @@ def source(path):
                 break
         text = text[: found.start()] + text[end + (text[end : end + 1] == ";") :]
     # Inside `mod x { … }`, a single `super` is this very file.
-    return INLINE.sub(lambda module: re.sub(r"\bsuper::(super::)?", lambda path: path[1] or "here::", module[0]), text)
+    return INLINE.sub(
+        lambda module: re.sub(r"\bsuper::(super::)?", lambda path: path[1] or "here::", module[0]),
+        text,
+    )
 
 
 def leaves(tree):
@@ -66,7 +77,9 @@ def leaves(tree):
     for at, sign in enumerate(inner):
         depth += {"{": 1, "}": -1}.get(sign, 0)
         if sign == "," and not depth:
-            parts += leaves(head.strip() + inner[start:at].strip()) if inner[start:at].strip() else []
+            parts += (
+                leaves(head.strip() + inner[start:at].strip()) if inner[start:at].strip() else []
+            )
             start = at + 1
     return parts
 
@@ -117,11 +130,17 @@ class Crate:
             for module, text in self.texts.items()
             for name, body in IMPL.findall(text)
         ]
-        homes = {(type, method): module for module, type, body in blocks for method in METHOD.findall(body)}
+        homes = {
+            (type, method): module
+            for module, type, body in blocks
+            for method in METHOD.findall(body)
+        }
         graph = {module: set() for module in self.texts}
         for module, type, body in blocks:
             own = set(METHOD.findall(body))
-            graph[module] |= {homes.get((type, method)) for method in set(CALL.findall(body)) - own} - {None, module}
+            graph[module] |= {
+                homes.get((type, method)) for method in set(CALL.findall(body)) - own
+            } - {None, module}
         return graph
 
     def imports(self):
@@ -133,7 +152,10 @@ class Crate:
             paths = PATH.findall(code)
             for public, tree in USE.findall(text):
                 paths += [path for path, name in leaves(tree) if not public or name in words]
-            graph[module] = {self.resolve(module, path.split("::")) for path in paths} - {None, module}
+            graph[module] = {self.resolve(module, path.split("::")) for path in paths} - {
+                None,
+                module,
+            }
         return graph
 
 
@@ -165,7 +187,9 @@ def check(folder, is_strict=True):
             files[module] |= called
         for module, imported in files.items():
             if module and is_strict:
-                tops.setdefault(module[:1], set()).update({to[:1] for to in imported} - {module[:1]})
+                tops.setdefault(module[:1], set()).update(
+                    {to[:1] for to in imported} - {module[:1]}
+                )
         for what, way in (("modules", circle(tops)), ("files", circle(files))):
             if way:
                 names = " -> ".join("::".join(at) or root.name for at in [*way, way[0]])
@@ -177,7 +201,11 @@ def product():
     """The `src` folders of all members of the workspace, except the tools for tests."""
     members = tomllib.loads((ROOT / "Cargo.toml").read_text())["workspace"]["members"]
     crates = [crate for member in members for crate in sorted(ROOT.glob(member))]
-    return [crate / "src" for crate in crates if not any(crate.is_relative_to(ROOT / tool) for tool in TEST_TOOLS)]
+    return [
+        crate / "src"
+        for crate in crates
+        if not any(crate.is_relative_to(ROOT / tool) for tool in TEST_TOOLS)
+    ]
 
 
 def test():
@@ -198,18 +226,30 @@ def test():
 
     assert circles() == []
     assert circles(b_d="fn f() { let x: super::C; }") == ["b::c -> b::d -> b::c"]
-    assert circles(b_d="use crate::{a::{self}, x}; fn f() { a::f() }") == ["a -> b -> a", "a -> b::c -> b::d -> a"]
-    assert circles(main="mod x; mod y;", x="use crate::y::Y;", y="use crate::x::X;") == ["x -> y -> x"] * 2
+    assert circles(b_d="use crate::{a::{self}, x}; fn f() { a::f() }") == [
+        "a -> b -> a",
+        "a -> b::c -> b::d -> a",
+    ]
+    assert (
+        circles(main="mod x; mod y;", x="use crate::y::Y;", y="use crate::x::X;")
+        == ["x -> y -> x"] * 2
+    )
     # Circles through the module around a file.
     assert circles(b_d="use super::B;") == []
     assert circles(b_d="use super::B;", b="mod c; mod d; struct B(d::D);") == []
-    assert circles(b_d="use super::B;", b="mod c; mod d; pub use c::C; struct B(C);") == ["b -> b::c -> b::d -> b"]
+    assert circles(b_d="use super::B;", b="mod c; mod d; pub use c::C; struct B(C);") == [
+        "b -> b::c -> b::d -> b"
+    ]
     # Two files that complete one type, and call each other's methods without an import.
     impl = "use super::B;\nimpl B {{\n    pub(crate) async fn {}(&self) {{\n        self.{}().await\n    }}\n}}"
     with_type = "mod c; mod d; struct B;"
     assert circles(a="", b=with_type, b_c=impl.format("f", "g"), b_d=impl.format("g", "h")) == []
-    assert circles(a="", b=with_type, b_c=impl.format("f", "g"), b_d=impl.format("g", "f")) == ["b::c -> b::d -> b::c"]
-    assert ROOT / "consensus/ledger/src" in product() and ROOT / "consensus/sim/src" not in product()
+    assert circles(a="", b=with_type, b_c=impl.format("f", "g"), b_d=impl.format("g", "f")) == [
+        "b::c -> b::d -> b::c"
+    ]
+    assert (
+        ROOT / "consensus/ledger/src" in product() and ROOT / "consensus/sim/src" not in product()
+    )
 
 
 if __name__ == "__main__":
@@ -217,5 +257,7 @@ if __name__ == "__main__":
         test()
         sys.exit(0)
     folders = [Path(folder).resolve() for folder in sys.argv[1:]] or product()
-    found = [line for folder in folders for line in check(folder, folder.is_relative_to(ROOT / "node"))]
+    found = [
+        line for folder in folders for line in check(folder, folder.is_relative_to(ROOT / "node"))
+    ]
     sys.exit("\n".join(found) or 0)

@@ -25,7 +25,9 @@ from urllib.parse import unquote
 ROOT = Path(__file__).resolve().parents[2]
 HIDDEN = re.compile(r"^[ >]*(`{3,}|~{3,})[^`\n]*\n.*?^[ >]*\1[ \t]*$|<!--.*?-->", re.M | re.S)
 CODE = re.compile(r"(?<!`)(`+)(?!`)((?:[^\n]|\n(?!\n))+?)(?<!`)\1(?!`)")
-LINK = re.compile(r'\]\(<?([^\s)>]+)>?(?:\s+"[^"]*")?\)|^\[[^\]^]+\]:\s+(\S+)|\b(?:href|src)="([^"]+)"', re.M)
+LINK = re.compile(
+    r'\]\(<?([^\s)>]+)>?(?:\s+"[^"]*")?\)|^\[[^\]^]+\]:\s+(\S+)|\b(?:href|src)="([^"]+)"', re.M
+)
 PATH = re.compile(r"(?:\./)?([\w.-]+/[\w.*/-]*)(?:\s|:|$)")
 
 
@@ -44,7 +46,9 @@ def anchors(page):
     names = set(re.findall(r'<\w+ [^>]*?\b(?:id|name)="([^"]+)"', text))
     for heading in re.findall(r"^#{1,6} +(.*?)[ #]*$", text, re.M):
         # Link targets, tags and the underscores of emphasis are no part of the name, except inside code.
-        words = re.sub(r"`([^`]*)`|\]\([^)]*\)|<[^>]*>|\b_|_\b", lambda found: found[1] or "", heading)
+        words = re.sub(
+            r"`([^`]*)`|\]\([^)]*\)|<[^>]*>|\b_|_\b", lambda found: found[1] or "", heading
+        )
         name = re.sub(r"[^\w -]", "", words.strip().lower()).replace(" ", "-")
         names.add(f"{name}-{seen[name]}" if seen[name] else name)
         seen[name] += 1
@@ -68,7 +72,12 @@ def fault(book, page, file, anchor):
         return "no such file"
     if book in page.parents and book not in file.parents:
         return "leaves the book; name the file in `code` instead"
-    if book in page.parents and file != page and page.name != "SUMMARY.md" and (file.is_dir() or file.name == "README.md"):
+    if (
+        book in page.parents
+        and file != page
+        and page.name != "SUMMARY.md"
+        and (file.is_dir() or file.name == "README.md")
+    ):
         return "breaks in the built book"
     if anchor and file.suffix == ".md" and anchor not in anchors(file):
         return "no such anchor"
@@ -89,7 +98,11 @@ def check(root, files):
         text = prose(page)
         for span in CODE.finditer(text):
             path = (found := PATH.match(span[2])) and found[1]
-            if path and path.split("/")[0] in folders and not any(any(at.glob(path)) for at in (root, page.parent)):
+            if (
+                path
+                and path.split("/")[0] in folders
+                and not any(any(at.glob(path)) for at in (root, page.parent))
+            ):
                 line = text.count("\n", 0, span.start()) + 1
                 yield f"{name}:{line}: {path}: no such path"
 
@@ -128,7 +141,23 @@ def project_files():
     """The paths of the project's files, relative to its root."""
     listing = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
     if not (ROOT / ".git").exists():  # an unpacked archive
-        listing = ["find", ".", "(", "-name", "target", "-o", "-name", "node_modules", ")", "-prune", "-o", "-type", "f", "-printf", "%P\\0"]
+        listing = [
+            "find",
+            ".",
+            "(",
+            "-name",
+            "target",
+            "-o",
+            "-name",
+            "node_modules",
+            ")",
+            "-prune",
+            "-o",
+            "-type",
+            "f",
+            "-printf",
+            "%P\\0",
+        ]
     names = subprocess.check_output(listing, cwd=ROOT, text=True).split("\0")
     return [Path(name) for name in names if (ROOT / name).is_file()]
 

@@ -23,7 +23,20 @@ ASSIGNMENT = re.compile(r"\b[A-Z_]+=[\w./-]+")
 COMMAND = re.compile(r"(?<![\w-])smt-node\s(?=(.*?)(?:[|;&()#[]|: |$))", re.S)
 FLAG = re.compile(r"(?<!\S)--[a-z][a-z0-9-]*")
 NAME = re.compile(r"\b(?:smt|admin|SMT)_\w*[A-Za-z0-9]\b|(?<![\w./])rpc\.(?!md\b)\w+")
-SOURCE_SUFFIXES = {"", ".rs", ".py", ".ts", ".tsx", ".js", ".mjs", ".sh", ".toml", ".yaml", ".yml", ".circom"}
+SOURCE_SUFFIXES = {
+    "",
+    ".rs",
+    ".py",
+    ".ts",
+    ".tsx",
+    ".js",
+    ".mjs",
+    ".sh",
+    ".toml",
+    ".yaml",
+    ".yml",
+    ".circom",
+}
 HIDDEN_COMMANDS = ["reference"]
 # Beginnings of the names of tests, and a name that is generated.
 EXEMPT = {"a_live_upgrade", "the_stored_proof", "online_presence"}
@@ -40,17 +53,32 @@ class Known:
 
 
 def read_known(files):
-    reference = {page.stem: page.read_text(encoding="utf-8") for page in (ROOT / "docs/reference").glob("*.md")}
+    reference = {
+        page.stem: page.read_text(encoding="utf-8")
+        for page in (ROOT / "docs/reference").glob("*.md")
+    }
     commands = {(name,): set() for name in HIDDEN_COMMANDS}
-    for words, text in re.findall(r"^## `smt-node(.*?)`(.*?)(?=^## |\Z)", reference["commands"], re.M | re.S):
+    for words, text in re.findall(
+        r"^## `smt-node(.*?)`(.*?)(?=^## |\Z)", reference["commands"], re.M | re.S
+    ):
         commands[tuple(words.split())] = set(re.findall(r"^\* (?:`-\w`, )?`(--[\w-]+)", text, re.M))
     commands[()] |= {"--help", "--version"}
 
-    sources = (ROOT / file for file in files if file.suffix in SOURCE_SUFFIXES and not {"dist", "corpus"} & set(file.parts))
+    sources = (
+        ROOT / file
+        for file in files
+        if file.suffix in SOURCE_SUFFIXES and not {"dist", "corpus"} & set(file.parts)
+    )
     code = "\n".join(file.read_text(errors="ignore") for file in sources).replace("-", "_")
-    interface = re.findall(r"^(?:##|\|) `([\w.]+)`", reference["rpc-methods"] + reference["metrics"] + reference["settings"], re.M)
+    interface = re.findall(
+        r"^(?:##|\|) `([\w.]+)`",
+        reference["rpc-methods"] + reference["metrics"] + reference["settings"],
+        re.M,
+    )
     crates = re.findall(r'^name = "(smt_\w+)"', code, re.M)
-    words = {word.strip("_") for word in set(re.findall(r"\w+", code + reference["settings"], re.A))}
+    words = {
+        word.strip("_") for word in set(re.findall(r"\w+", code + reference["settings"], re.A))
+    }
     return Known(commands, {*interface, *crates, "smt_subscription"}, words)
 
 
@@ -74,10 +102,18 @@ def command_faults(arguments, commands):
             flags |= commands[path]
         elif word == '"$@"':
             # A shell function passes on its arguments, which may name any subcommand.
-            flags.update(*(own for other, own in commands.items() if other[:len(path)] == path))
-        elif re.fullmatch("[a-z][a-z-]*", word) and not before.startswith("-") and any(other[:-1] == path for other in commands):
+            flags.update(*(own for other, own in commands.items() if other[: len(path)] == path))
+        elif (
+            re.fullmatch("[a-z][a-z-]*", word)
+            and not before.startswith("-")
+            and any(other[:-1] == path for other in commands)
+        ):
             return [f"no command `{' '.join(('smt-node', *path, word))}`"]
-    return [f"`{' '.join(('smt-node', *path))}` has no flag {flag}" for flag in FLAG.findall(arguments) if flag not in flags]
+    return [
+        f"`{' '.join(('smt-node', *path))}` has no flag {flag}"
+        for flag in FLAG.findall(arguments)
+        if flag not in flags
+    ]
 
 
 def faults(fragment, is_inline, known):
@@ -101,14 +137,26 @@ def faults(fragment, is_inline, known):
 
 
 def check(text, known):
-    return [f"{line}: {fault}" for line, fragment, is_inline in fragments(text) for fault in faults(fragment, is_inline, known)]
+    return [
+        f"{line}: {fault}"
+        for line, fragment, is_inline in fragments(text)
+        for fault in faults(fragment, is_inline, known)
+    ]
 
 
 def test():
-    commands = {(): {"--log"}, ("wallet",): {"--json"}, ("wallet", "send"): {"--to"}, ("run",): {"--keys"}}
+    commands = {
+        (): {"--log"},
+        ("wallet",): {"--json"},
+        ("wallet", "send"): {"--to"},
+        ("run",): {"--keys"},
+    }
     known = Known(commands, {"smt_getProof", "rpc.proxies"}, {"SMT_RPC", "retain_bytes"})
     for text, want in [
-        ("`smt-node --log info wallet --json send --to bob` `smt_getProof` `rpc.proxies` `SMT_RPC` `--retain-bytes 1`", None),
+        (
+            "`smt-node --log info wallet --json send --to bob` `smt_getProof` `rpc.proxies` `SMT_RPC` `--retain-bytes 1`",
+            None,
+        ),
         ("```sh\n$ smt-node run --keys a | grep --count b\n```", None),
         ("`smt-node walet`", "1: no command `smt-node walet`"),
         ("\n`wallet\npay`", "2: no command `smt-node wallet pay`"),
@@ -126,8 +174,16 @@ def main():
     files = project_files()
     known = read_known(files)
     # The changelog also names what is gone, and the pages below `src` are templates of the reference.
-    pages = [file for file in files if file.suffix == ".md" and file.name != "CHANGELOG.md" and "src" not in file.parts]
-    found = [f"{page}:{fault}" for page in pages for fault in check((ROOT / page).read_text(encoding="utf-8"), known)]
+    pages = [
+        file
+        for file in files
+        if file.suffix == ".md" and file.name != "CHANGELOG.md" and "src" not in file.parts
+    ]
+    found = [
+        f"{page}:{fault}"
+        for page in pages
+        for fault in check((ROOT / page).read_text(encoding="utf-8"), known)
+    ]
     for line in found:
         print(line, file=sys.stderr)
     return bool(found)

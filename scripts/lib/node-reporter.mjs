@@ -9,7 +9,8 @@ export default async function* record(events) {
   for await (const { type, data } of events) {
     if (type !== "test:pass" && type !== "test:fail") continue;
     const seconds = Math.round(data.details.duration_ms / 1000);
-    const outcome = type === "test:fail" ? "FAILED" : data.skip ? `ignored, ${data.skip}` : `ok (${seconds} s)`;
+    const outcome =
+      type === "test:fail" ? "FAILED" : data.skip ? `ignored, ${data.skip}` : `ok (${seconds} s)`;
     appendFileSync(file, `test ${data.name} ... ${outcome}\n`);
   }
 }

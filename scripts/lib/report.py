@@ -57,12 +57,20 @@ def from_cargo_test(file):
 
 def read(folder):
     tests = [test for file in sorted(folder.rglob("*.xml")) for test in from_junit(file)]
-    return tests + [test for file in sorted(folder.rglob("*.txt")) for test in from_cargo_test(file)]
+    return tests + [
+        test for file in sorted(folder.rglob("*.txt")) for test in from_cargo_test(file)
+    ]
 
 
 def count(tests):
-    counts = [sum(test.outcome == outcome for test in tests) for outcome in ("passed", "failed", "skipped")]
-    avoidable = sum(test.outcome == "skipped" and not re.search(r"processor|\(optional\)", test.reason) for test in tests)
+    counts = [
+        sum(test.outcome == outcome for test in tests)
+        for outcome in ("passed", "failed", "skipped")
+    ]
+    avoidable = sum(
+        test.outcome == "skipped" and not re.search(r"processor|\(optional\)", test.reason)
+        for test in tests
+    )
     print(*counts, avoidable)
 
 
@@ -72,9 +80,13 @@ def section(title, lines):
 
 
 def name_tests(tests):
-    slowest = sorted((test for test in tests if test.seconds >= 1), key=lambda test: -test.seconds)[:SLOWEST]
+    slowest = sorted((test for test in tests if test.seconds >= 1), key=lambda test: -test.seconds)[
+        :SLOWEST
+    ]
     section("The slowest tests:", [f"{test.seconds:5.0f} s  {test.name}" for test in slowest])
-    section("Skipped:", [f"{test.name}: {test.reason}" for test in tests if test.outcome == "skipped"])
+    section(
+        "Skipped:", [f"{test.name}: {test.reason}" for test in tests if test.outcome == "skipped"]
+    )
     section("Failed:", [test.name for test in tests if test.outcome == "failed"])
 
 

@@ -22,7 +22,10 @@ class Checkout:
     def __init__(self, folder):
         self.folder = folder
         shutil.copytree(SCRIPTS, folder / "scripts")
-        for name in ("sdk/python/smt_client/requirements.txt", "sysroot/lib/rustlib/wasm32-unknown-unknown/lib/libstd-0.rlib"):
+        for name in (
+            "sdk/python/smt_client/requirements.txt",
+            "sysroot/lib/rustlib/wasm32-unknown-unknown/lib/libstd-0.rlib",
+        ):
             self.write(name, "")
         self.write("bin/rustc", f"echo {folder}/sysroot")
         for name in ("bin/cc", "bin/c++", "scripts/lib/rocksdb"):
@@ -40,20 +43,31 @@ class Checkout:
 
     def cargo(self, cases=PASSES, doc="true"):
         """A cargo whose nextest records these test cases, and which runs `doc` as the tests of the documentation."""
-        self.write("bin/cargo", f"""case "$*" in
+        self.write(
+            "bin/cargo",
+            f"""case "$*" in
             metadata*) echo '{{"target_directory":"{self.folder}/target"}}' ;;
             'nextest run'*)
                 mkdir -p target/nextest/$4
                 echo '<testsuites>{cases}</testsuites>' >target/nextest/$4/junit.xml
                 exit {100 if FAILS in cases else 0} ;;
             *--doc*) {doc} ;;
-        esac""")
+        esac""",
+        )
 
     def test(self, *words, **variables):
         """Returns the exit code of scripts/test, and the lines that it has printed."""
-        env = {"PATH": f"{self.folder}/bin", "HOME": str(self.folder), "LIBCLANG_PATH": "unused", **variables}
+        env = {
+            "PATH": f"{self.folder}/bin",
+            "HOME": str(self.folder),
+            "LIBCLANG_PATH": "unused",
+            **variables,
+        }
         # As in a terminal, Ctrl-C has to reach only this run, and a shell that starts us in the background makes us ignore it.
-        terminal = {"start_new_session": True, "preexec_fn": lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)}
+        terminal = {
+            "start_new_session": True,
+            "preexec_fn": lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
+        }
         output = {"text": True, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
         done = subprocess.run([self.folder / "scripts/test", *words], env=env, **terminal, **output)
         print(done.stdout)
@@ -109,7 +123,10 @@ def test_continuous_integration_allows_only_the_skips_that_no_installation_avoid
 def test_a_stage_is_skipped_if_no_package_has_what_it_needs(checkout):
     code, lines = checkout.test("unit", "constraints --test")
     assert (code, lines[-1]) == (0, "1 passed, 0 failed, 1 skipped")
-    assert any(line.startswith("constraints --test") and "SKIPPED: there is no Node 20" in line for line in lines)
+    assert any(
+        line.startswith("constraints --test") and "SKIPPED: there is no Node 20" in line
+        for line in lines
+    )
 
 
 def test_a_stage_whose_only_test_is_skipped_has_passed_none(checkout):
@@ -127,6 +144,11 @@ def test_all_missing_packages_are_named_in_one_command_before_any_stage_runs(che
     (checkout.folder / "bin/cc").unlink()
     checkout.write("bin/apt-get", '[ "$1" = update ] || { echo "apt-get $*"; exit 1; }')
     code, lines = checkout.test("unit", "explorer", "check")
-    command = "apt-get install" if os.geteuid() == 0 else "sudo apt-get update && sudo apt-get install"
+    command = (
+        "apt-get install" if os.geteuid() == 0 else "sudo apt-get update && sudo apt-get install"
+    )
     assert code == 1 and not any(line.startswith("==") for line in lines)
-    assert any(command in line and "build-essential" in line and "chromium shellcheck" in line for line in lines)
+    assert any(
+        command in line and "build-essential" in line and "chromium shellcheck" in line
+        for line in lines
+    )

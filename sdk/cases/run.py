@@ -25,7 +25,12 @@ MIXTURE = generated.Mixture(
     scores={"a": 5},
     by_record=[(generated.PairOfU8AndBool(1, True), 2)],
     changes=[None, (None,), (7,)],
-    steps=[generated.StepPass(), generated.StepPlay(card=9, face_up=True), generated.StepPaint("Green"), generated.StepMove(1, -1)],
+    steps=[
+        generated.StepPass(),
+        generated.StepPlay(card=9, face_up=True),
+        generated.StepPaint("Green"),
+        generated.StepMove(1, -1),
+    ],
 )
 
 
@@ -43,18 +48,32 @@ def together(count, work):
 
 
 def verified(payment):
-    reply = {"answer": None if payment.answer is None else payment.answer.hex(), "refusal": payment.refusal and payment.refusal.kind}
-    return {name: getattr(payment, name) for name in ("id", "payer", "payee", "amount", "seq")} | {"memo": payment.memo_text} | reply
+    reply = {
+        "answer": None if payment.answer is None else payment.answer.hex(),
+        "refusal": payment.refusal and payment.refusal.kind,
+    }
+    return (
+        {name: getattr(payment, name) for name in ("id", "payer", "payee", "amount", "seq")}
+        | {"memo": payment.memo_text}
+        | reply
+    )
 
 
 def paid(payment):
     if isinstance(payment, SmtError):
         return {"fails": payment.kind}
-    return verified(payment) | {"receipt": payment.receipt.hex(), "key": payment.idempotency_key, "replayed": payment.replayed}
+    return verified(payment) | {
+        "receipt": payment.receipt.hex(),
+        "key": payment.idempotency_key,
+        "replayed": payment.replayed,
+    }
 
 
 def payouts(lines):
-    return [Payout(payee=payee, amount=amount, memo=memo, idempotency_key=key) for payee, amount, memo, key in lines]
+    return [
+        Payout(payee=payee, amount=amount, memo=memo, idempotency_key=key)
+        for payee, amount, memo, key in lines
+    ]
 
 
 def listed(payment):
@@ -101,7 +120,9 @@ class Runner:
         match step:
             case "echo", account:
                 integers = (255, 65535, 2**32 - 1, 2**64 - 1), (-128, -32768, -(2**31), -(2**63))
-                sample = Sample(*integers, [1.0, float("inf")], "\ufeffü🍵", account, ["Green", None], True)
+                sample = Sample(
+                    *integers, [1.0, float("inf")], "\ufeffü🍵", account, ["Green", None], True
+                )
                 return sampler.echo(sample).get() == sample
             case ["mix"]:
                 return sampler.mix(MIXTURE).get() == MIXTURE
@@ -120,7 +141,14 @@ class Runner:
                 return Sampler(connection, self.object).add(1)
             case "add together", count:
                 with Connection(self.endpoints[::-1], self.genesis) as other:
-                    return sorted(together(count, lambda at: Sampler([connection, other][at % 2], self.object, self.signer).add(1)))
+                    return sorted(
+                        together(
+                            count,
+                            lambda at: Sampler(
+                                [connection, other][at % 2], self.object, self.signer
+                            ).add(1),
+                        )
+                    )
             case "refuse", word:
                 return sampler.refuse(word, timeout=timeout)
             case "ring", name, times:
@@ -130,9 +158,13 @@ class Runner:
             case "proof", key:
                 return sampler.proof_of(key)["proof"]
             case "publish", path:
-                return connection.create(connection.publish(Path(path).read_bytes(), self.signer), self.signer)
+                return connection.create(
+                    connection.publish(Path(path).read_bytes(), self.signer), self.signer
+                )
             case "publish near", path, near:
-                return connection.create(connection.publish(Path(path).read_bytes(), self.signer), self.signer, near=near)
+                return connection.create(
+                    connection.publish(Path(path).read_bytes(), self.signer), self.signer, near=near
+                )
             case "hand over", object, owner:
                 connection.hand_over(object, owner, self.signer)
             case ["open calls"]:
@@ -146,7 +178,10 @@ class Runner:
         match step:
             case "simulate add", by:
                 tried = self.sampler.simulate(self.sampler.add, by)
-                return {"outcome": tried.error.kind if tried.error else tried.answer, "has_cost": tried.fuel * tried.gas * tried.price > 0}
+                return {
+                    "outcome": tried.error.kind if tried.error else tried.answer,
+                    "has_cost": tried.fuel * tried.gas * tried.price > 0,
+                }
             case "gas", address:
                 return vars(self.connection.gas(address))
             case "buy gas", holder, amount, near:
@@ -191,7 +226,9 @@ class Runner:
         match step:
             case ["watch"]:
                 self.watched = queue.Queue()
-                threading.Thread(target=watch, args=[self.sampler, self.watched], daemon=True).start()
+                threading.Thread(
+                    target=watch, args=[self.sampler, self.watched], daemon=True
+                ).start()
             case ["watched"]:
                 if isinstance(value := self.watched.get(), SmtError):
                     raise value
@@ -207,8 +244,17 @@ class Runner:
                 self.operations = self.sampler.operations(start)
             case ["operation"]:
                 done = next(self.operations)
-                effects = {"events": [event.name for event in done.events], "log": done.log, "sent": len(done.sent), "has_gas": done.gas > 0}
-                return {"outcome": outcome(done.error or done.answer), "origin": done.origin, "amount": done.amount} | effects
+                effects = {
+                    "events": [event.name for event in done.events],
+                    "log": done.log,
+                    "sent": len(done.sent),
+                    "has_gas": done.gas > 0,
+                }
+                return {
+                    "outcome": outcome(done.error or done.answer),
+                    "origin": done.origin,
+                    "amount": done.amount,
+                } | effects
             case "events", start:
                 self.events = self.sampler.on_added(start)
             case ["event"]:
@@ -224,9 +270,24 @@ class Runner:
             case ["balance"]:
                 return wallet.balance()
             case "pay", payee, amount, memo, wait, key:
-                return paid(wallet.pay(payee, amount, memo, wait, idempotency_key=key, idempotency_period=self.period, timeout=timeout))
+                return paid(
+                    wallet.pay(
+                        payee,
+                        amount,
+                        memo,
+                        wait,
+                        idempotency_key=key,
+                        idempotency_period=self.period,
+                        timeout=timeout,
+                    )
+                )
             case "pay many", lines:
-                return [paid(result) for result in wallet.pay_many(payouts(lines), idempotency_period=self.period, timeout=timeout)]
+                return [
+                    paid(result)
+                    for result in wallet.pay_many(
+                        payouts(lines), idempotency_period=self.period, timeout=timeout
+                    )
+                ]
             case "time many", lines:
                 many, start = payouts(lines), time.perf_counter()
                 for result in wallet.pay_many(many):
@@ -244,7 +305,14 @@ class Runner:
                 self.sampler.pay_out(payee, amount)
             case "pay together", count, payee, amount, memo, key:
                 wallets = [Wallet(connection, self.signer, self.folder) for _ in range(count)]
-                return together(count, lambda at: paid(wallets[at].pay(payee, amount, memo, "final", idempotency_key=key, timeout=timeout)))
+                return together(
+                    count,
+                    lambda at: paid(
+                        wallets[at].pay(
+                            payee, amount, memo, "final", idempotency_key=key, timeout=timeout
+                        )
+                    ),
+                )
             case ["open payments"]:
                 return [listed(payment) for payment in wallet.open_payments()]
             case ["finish payments"]:
@@ -257,7 +325,10 @@ class Runner:
                 self.incoming = connection.incoming(address, after)
             case ["received"]:
                 payment = next(self.incoming)
-                return verified(payment) | {"receipt": payment.receipt.hex(), "cursor": payment.cursor}
+                return verified(payment) | {
+                    "receipt": payment.receipt.hex(),
+                    "cursor": payment.cursor,
+                }
             case "verify receipt", receipt:
                 return verified(connection.verify_receipt(receipt))
             case _:
@@ -277,6 +348,8 @@ for line in sys.stdin.buffer:
     try:
         result = {"gives": runner.do(json.loads(line))}
     except SmtError as error:
-        result = {"fails": error.kind} | {name: getattr(error, name) for name in ("message", "retryable", "refused", "details")}
+        result = {"fails": error.kind} | {
+            name: getattr(error, name) for name in ("message", "retryable", "refused", "details")
+        }
     print(json.dumps(result), flush=True)
 runner.close()

@@ -5,8 +5,24 @@ import { createInterface } from "node:readline";
 import { isDeepStrictEqual } from "node:util";
 import { WebSocket } from "ws";
 import { type Mixture, type Sample, Sampler } from "./Sampler.js";
-import { Connection, type FinalPayment, Journal, Key, type ObjectEvent, type Operation, type Payment } from "./smt-client/index.js";
-import { type PresenceSession, rows, type Signer, SmtError, type Stage, type Stream, Wallet } from "./smt-client/index.js";
+import {
+  Connection,
+  type FinalPayment,
+  Journal,
+  Key,
+  type ObjectEvent,
+  type Operation,
+  type Payment,
+} from "./smt-client/index.js";
+import {
+  type PresenceSession,
+  rows,
+  type Signer,
+  SmtError,
+  type Stage,
+  type Stream,
+  Wallet,
+} from "./smt-client/index.js";
 
 interface Settings {
   endpoints: string[];
@@ -56,7 +72,8 @@ let events: Follower<ObjectEvent<number>> | undefined;
 let incoming: AsyncGenerator<FinalPayment & { cursor: string }>;
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
-const together = <T>(length: number, work: (at: number) => Promise<T>) => Promise.all(Array.from({ length }, (_, at) => work(at)));
+const together = <T>(length: number, work: (at: number) => Promise<T>) =>
+  Promise.all(Array.from({ length }, (_, at) => work(at)));
 
 function connect(endpoints: string[]): Connection {
   const journal = settings.calls ? Journal.inFolder(settings.folder) : undefined;
@@ -65,19 +82,59 @@ function connect(endpoints: string[]): Connection {
 
 function signerOf({ secret, signer }: Settings): Signer {
   const key = Key.import(secret);
-  return signer === "key" ? key : { publicKey: key.publicKey, sign: async (id) => (signer === "wrong" ? new Uint8Array(64) : key.sign(id)) };
+  return signer === "key"
+    ? key
+    : {
+        publicKey: key.publicKey,
+        sign: async (id) => (signer === "wrong" ? new Uint8Array(64) : key.sign(id)),
+      };
 }
 
-const newWallet = () => new Wallet(connection, signer, { journal: Journal.inFolder(settings.folder) });
-const verified = ({ id, payer, payee, amount, memoText, seq, answer, refusal }: FinalPayment) =>
-  ({ id, payer, payee, amount, memo: memoText, seq, answer: answer ? hex(answer) : null, refusal: refusal?.kind ?? null });
-const made = (payment: Payment) => ({ ...verified(payment), receipt: payment.receipt, key: payment.idempotencyKey ?? null, replayed: payment.replayed });
+const newWallet = () =>
+  new Wallet(connection, signer, { journal: Journal.inFolder(settings.folder) });
+const verified = ({ id, payer, payee, amount, memoText, seq, answer, refusal }: FinalPayment) => ({
+  id,
+  payer,
+  payee,
+  amount,
+  memo: memoText,
+  seq,
+  answer: answer ? hex(answer) : null,
+  refusal: refusal?.kind ?? null,
+});
+const made = (payment: Payment) => ({
+  ...verified(payment),
+  receipt: payment.receipt,
+  key: payment.idempotencyKey ?? null,
+  replayed: payment.replayed,
+});
 
-const pay = (wallet: Wallet, payee: string, amount: number, memo: string, wait: Stage | null, key: string | null) =>
-  wallet.pay(payee, BigInt(amount), { memo, wait: wait ?? undefined, idempotencyKey: key ?? undefined, idempotencyPeriod, timeout }).then(made);
+const pay = (
+  wallet: Wallet,
+  payee: string,
+  amount: number,
+  memo: string,
+  wait: Stage | null,
+  key: string | null,
+) =>
+  wallet
+    .pay(payee, BigInt(amount), {
+      memo,
+      wait: wait ?? undefined,
+      idempotencyKey: key ?? undefined,
+      idempotencyPeriod,
+      timeout,
+    })
+    .then(made);
 
 type Line = [payee: string, amount: number, memo: string, key: string];
-const payouts = (lines: Line[]) => lines.map(([payee, amount, memo, idempotencyKey]) => ({ payee, amount: BigInt(amount), memo, idempotencyKey }));
+const payouts = (lines: Line[]) =>
+  lines.map(([payee, amount, memo, idempotencyKey]) => ({
+    payee,
+    amount: BigInt(amount),
+    memo,
+    idempotencyKey,
+  }));
 
 const verbs: Record<string, (...values: any[]) => unknown> = {
   connect: (given: Settings) => {
@@ -95,17 +152,33 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
 
   echo: async (address) => {
     const sample: Sample = {
-      unsigned: [255, 65535, 2 ** 32 - 1, 2n ** 64n - 1n], signed: [-128, -32768, -(2 ** 31), -(2n ** 63n)],
-      floats: [1, Infinity], text: "\ufeffü🍵", address, colours: ["Green", null], isSet: true,
+      unsigned: [255, 65535, 2 ** 32 - 1, 2n ** 64n - 1n],
+      signed: [-128, -32768, -(2 ** 31), -(2n ** 63n)],
+      floats: [1, Infinity],
+      text: "\ufeffü🍵",
+      address,
+      colours: ["Green", null],
+      isSet: true,
     };
     return isDeepStrictEqual(await sampler.echo(sample), sample);
   },
   mix: async () => {
     const mixture: Mixture = {
-      wide: [1n, 2n ** 128n - 1n, -(2n ** 64n), -(2n ** 127n)], single: 1.5, letter: "🍵",
-      blobs: { first: Uint8Array.of(200), second: Uint8Array.of(1, 2) }, lists: { first: [3, 4], second: [[1, -1]] },
-      colours: new Set(["Red", "Green"]), scores: new Map([["a", 5n]]), byRecord: new Map([[{ first: 1, second: true }, 2]]), changes: [null, [null], [7]],
-      steps: [{ tag: "Pass" }, { tag: "Play", value: { card: 9, faceUp: true } }, { tag: "Paint", value: "Green" }, { tag: "Move", value: [1, -1] }],
+      wide: [1n, 2n ** 128n - 1n, -(2n ** 64n), -(2n ** 127n)],
+      single: 1.5,
+      letter: "🍵",
+      blobs: { first: Uint8Array.of(200), second: Uint8Array.of(1, 2) },
+      lists: { first: [3, 4], second: [[1, -1]] },
+      colours: new Set(["Red", "Green"]),
+      scores: new Map([["a", 5n]]),
+      byRecord: new Map([[{ first: 1, second: true }, 2]]),
+      changes: [null, [null], [7]],
+      steps: [
+        { tag: "Pass" },
+        { tag: "Play", value: { card: 9, faceUp: true } },
+        { tag: "Paint", value: "Green" },
+        { tag: "Move", value: [1, -1] },
+      ],
     };
     return isDeepStrictEqual(await sampler.mix(mixture), mixture);
   },
@@ -117,34 +190,54 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
   "add without key": () => new Sampler(connection, settings.object).add(1),
   "add together": async (count) => {
     const other = connect([...settings.endpoints].reverse());
-    const adding = together(count, (at) => new Sampler(at % 2 ? other : connection, settings.object, signer).add(1));
+    const adding = together(count, (at) =>
+      new Sampler(at % 2 ? other : connection, settings.object, signer).add(1),
+    );
     return (await adding.finally(other.close)).sort((a, b) => a - b);
   },
   refuse: (word) => sampler.refuse(word, { timeout }),
   ring: (name, times) => sampler.ring(name, times),
   paid: (memo) => sampler.paid(memo),
   proof: async (key) => (await sampler.proofOf(key)).proof,
-  publish: async (path) => connection.create(await connection.publish(readFileSync(path), signer), signer),
-  "publish near": async (path, near) => connection.create(await connection.publish(readFileSync(path), signer), signer, { near }),
+  publish: async (path) =>
+    connection.create(await connection.publish(readFileSync(path), signer), signer),
+  "publish near": async (path, near) =>
+    connection.create(await connection.publish(readFileSync(path), signer), signer, { near }),
   "hand over": (object, owner) => connection.handOver(object, owner, signer),
   "open calls": async () => (await connection.openCalls()).length,
-  "finish calls": async () => (await connection.finishCalls({ timeout })).map(({ answer, error }) => error?.kind ?? hex(answer!)),
+  "finish calls": async () =>
+    (await connection.finishCalls({ timeout })).map(
+      ({ answer, error }) => error?.kind ?? hex(answer!),
+    ),
 
   "simulate add": async (by) => {
     const { answer, error, fuel, gas, price } = await sampler.simulate("add", by);
-    return { outcome: error ? error.kind : answer satisfies number, has_cost: fuel * gas * price > 0n };
+    return {
+      outcome: error ? error.kind : (answer satisfies number),
+      has_cost: fuel * gas * price > 0n,
+    };
   },
   gas: async (address) => {
     const { sponsor, balance, memberRate, guestsRate } = await connection.gas(address);
     return { sponsor, balance, member_rate: memberRate, guests_rate: guestsRate };
   },
-  "buy gas": async (holder, amount, near) => void (await wallet.buyGas(holder, BigInt(amount), { near: near ?? undefined })),
+  "buy gas": async (holder, amount, near) =>
+    void (await wallet.buyGas(holder, BigInt(amount), { near: near ?? undefined })),
   "buy storage": async (holder, amount) => void (await wallet.buyStorage(holder, BigInt(amount))),
   "give gas": (object, gas) => connection.giveGas(object, BigInt(gas), signer),
 
-  create: async (path, total) => (await Sampler.create(connection, await connection.publish(readFileSync(path), signer), signer, total)).objectAddress,
+  create: async (path, total) =>
+    (
+      await Sampler.create(
+        connection,
+        await connection.publish(readFileSync(path), signer),
+        signer,
+        total,
+      )
+    ).objectAddress,
   me: () => sampler.me(),
-  "me as": (secret) => new Sampler(connection, settings.object, secret ? Key.import(secret) : undefined).me(),
+  "me as": (secret) =>
+    new Sampler(connection, settings.object, secret ? Key.import(secret) : undefined).me(),
   "watch me": () => void (callers = new Follower(sampler.me())),
   "watched me": () => callers.next(),
   fill: (count) => sampler.fill(count),
@@ -162,7 +255,9 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
   watched: () => totals.next(),
   "watch many": async (count) => {
     const all = Array.from({ length: count }, (_, at) => new Follower(sampler.note(String(at))));
-    const first = await Promise.all(all.map((one) => one.next())).finally(() => all.forEach((one) => one.stop()));
+    const first = await Promise.all(all.map((one) => one.next())).finally(() =>
+      all.forEach((one) => one.stop()),
+    );
     return first.filter(({ text }, at) => text === String(at)).length;
   },
   follow: (from) => {
@@ -171,7 +266,15 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
   },
   operation: async () => {
     const { answer, error, events, log, origin, amount, sent, gas } = await operations!.next();
-    return { outcome: error?.kind ?? hex(answer!), events: events.map(({ name }) => name), log, origin, amount, sent: sent.length, has_gas: Boolean(gas) };
+    return {
+      outcome: error?.kind ?? hex(answer!),
+      events: events.map(({ name }) => name),
+      log,
+      origin,
+      amount,
+      sent: sent.length,
+      has_gas: Boolean(gas),
+    };
   },
   events: (from) => {
     events?.stop();
@@ -183,7 +286,9 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
   balance: () => wallet.balance(),
   pay: (payee, amount, memo, wait, key) => pay(wallet, payee, amount, memo, wait, key),
   "pay many": async (lines) =>
-    (await wallet.payMany(payouts(lines), { idempotencyPeriod, timeout })).map(({ payment, error }) => (error ? { fails: error.kind } : made(payment))),
+    (await wallet.payMany(payouts(lines), { idempotencyPeriod, timeout })).map(
+      ({ payment, error }) => (error ? { fails: error.kind } : made(payment)),
+    ),
   "time many": async (lines) => {
     const [many, start] = [payouts(lines), performance.now()];
     for (const { error } of await wallet.payMany(many)) if (error) throw error;
@@ -194,18 +299,35 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
     for (const { payee, amount, ...options } of many) await wallet.pay(payee, amount, options);
     return performance.now() - start;
   },
-  buy: (item, amount, key) => sampler.buy(BigInt(item), { pay: amount === null ? undefined : BigInt(amount), idempotencyKey: key ?? undefined, timeout }),
+  buy: (item, amount, key) =>
+    sampler.buy(BigInt(item), {
+      pay: amount === null ? undefined : BigInt(amount),
+      idempotencyKey: key ?? undefined,
+      timeout,
+    }),
   "pay out": (payee, amount) => sampler.payOut(payee, BigInt(amount)),
-  "pay together": (count, payee, amount, memo, key) => together(count, () => pay(newWallet(), payee, amount, memo, "final", key)),
+  "pay together": (count, payee, amount, memo, key) =>
+    together(count, () => pay(newWallet(), payee, amount, memo, "final", key)),
   "open payments": async () =>
-    (await wallet.openPayments()).map(({ id, payee, amount, memoText, seq, idempotencyKey }) => ({ id, payee, amount, memo: memoText, seq, key: idempotencyKey ?? null })),
-  "finish payments": async () => (await wallet.finishPayments({ timeout })).map(({ payment, error }) => (error ? { fails: error.kind } : made(payment!))),
+    (await wallet.openPayments()).map(({ id, payee, amount, memoText, seq, idempotencyKey }) => ({
+      id,
+      payee,
+      amount,
+      memo: memoText,
+      seq,
+      key: idempotencyKey ?? null,
+    })),
+  "finish payments": async () =>
+    (await wallet.finishPayments({ timeout })).map(({ payment, error }) =>
+      error ? { fails: error.kind } : made(payment!),
+    ),
   history: async () => {
     const ids = [];
     for await (const { id } of wallet.history()) ids.push(id);
     return ids;
   },
-  incoming: (address, after) => void (incoming = connection.incoming(address, { after: after ?? undefined })),
+  incoming: (address, after) =>
+    void (incoming = connection.incoming(address, { after: after ?? undefined })),
   received: async () => {
     const payment = (await incoming.next()).value!;
     return { ...verified(payment), receipt: payment.receipt, cursor: payment.cursor };
@@ -218,11 +340,21 @@ async function outcomeOf([verb, ...values]: [string, ...unknown[]]): Promise<obj
     return { gives: (await verbs[verb]!(...values)) ?? null };
   } catch (error) {
     if (!(error instanceof SmtError)) throw error;
-    return { fails: error.kind, message: error.message, retryable: error.retryable, refused: error.refused, details: error.details };
+    return {
+      fails: error.kind,
+      message: error.message,
+      retryable: error.retryable,
+      refused: error.refused,
+      details: error.details,
+    };
   }
 }
 
 for await (const line of createInterface(process.stdin)) {
-  console.log(JSON.stringify(await outcomeOf(JSON.parse(line)), (_, part) => (typeof part === "bigint" ? Number(part) : part)));
+  console.log(
+    JSON.stringify(await outcomeOf(JSON.parse(line)), (_, part) =>
+      typeof part === "bigint" ? Number(part) : part,
+    ),
+  );
 }
 verbs.close!();

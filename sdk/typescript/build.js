@@ -8,28 +8,57 @@ import { withNotices } from "./notices.js";
 
 process.chdir(import.meta.dirname);
 
-const tsc = (...flags) => execFileSync("node_modules/.bin/tsc", flags, { stdio: ["ignore", "inherit", "inherit"] });
+const tsc = (...flags) =>
+  execFileSync("node_modules/.bin/tsc", flags, { stdio: ["ignore", "inherit", "inherit"] });
 
 function buildPackage() {
   rmSync("lib", { recursive: true, force: true });
-  tsc("-p", "src", "--noEmit", "false", "--declaration", "--declarationMap", "--sourceMap", "--rootDir", "src", "--outDir", "lib");
+  tsc(
+    "-p",
+    "src",
+    "--noEmit",
+    "false",
+    "--declaration",
+    "--declarationMap",
+    "--sourceMap",
+    "--rootDir",
+    "src",
+    "--outDir",
+    "lib",
+  );
   for (const name of ["LICENSE-APACHE", "LICENSE-MIT"]) copyFileSync(`../../${name}`, name);
 }
 
 async function script() {
-  const options = { bundle: true, minify: true, format: "esm", target: "es2022", write: false, metafile: true, legalComments: "none" };
-  return withNotices(await build({ entryPoints: ["src/index.ts"], absWorkingDir: import.meta.dirname, ...options }));
+  const options = {
+    bundle: true,
+    minify: true,
+    format: "esm",
+    target: "es2022",
+    write: false,
+    metafile: true,
+    legalComments: "none",
+  };
+  return withNotices(
+    await build({ entryPoints: ["src/index.ts"], absWorkingDir: import.meta.dirname, ...options }),
+  );
 }
 
-const compiled = (file) => readFileSync(`lib/${file}`, "utf8").replace(/^\/\/# sourceMappingURL.*\n?/m, "");
+const compiled = (file) =>
+  readFileSync(`lib/${file}`, "utf8").replace(/^\/\/# sourceMappingURL.*\n?/m, "");
 
 /** The declarations of `lib` that `index.ts` needs, in one file. Only what it names is exported. */
 function types() {
   const read = (name) => compiled(`${name}.d.ts`);
   const needed = new Set(["index"]);
-  for (const name of needed) for (const [, other] of read(name).matchAll(/ from "\.\/(.*)\.js";/g)) needed.add(other);
+  for (const name of needed)
+    for (const [, other] of read(name).matchAll(/ from "\.\/(.*)\.js";/g)) needed.add(other);
   needed.delete("index");
-  const declared = [...needed].sort().map((name) => read(name).replace(/^(import .*|export \{\};)\n/gm, "").replace(/^export /gm, ""));
+  const declared = [...needed].sort().map((name) =>
+    read(name)
+      .replace(/^(import .*|export \{\};)\n/gm, "")
+      .replace(/^export /gm, ""),
+  );
   return declared.join("") + read("index").replace(/ from ".*";/g, ";");
 }
 
@@ -48,5 +77,17 @@ if (!process.argv.includes("--package")) {
     for (const [path, text] of Object.entries(made)) writeFileSync(path, text);
   }
   // Users may have neither the types of the DOM nor those of Node.
-  tsc("--ignoreConfig", "--noEmit", "--strict", "--module", "nodenext", "--lib", "es2022", "--types", "", "lib/react.d.ts", "dist/smt-client.d.ts");
+  tsc(
+    "--ignoreConfig",
+    "--noEmit",
+    "--strict",
+    "--module",
+    "nodenext",
+    "--lib",
+    "es2022",
+    "--types",
+    "",
+    "lib/react.d.ts",
+    "dist/smt-client.d.ts",
+  );
 }

@@ -3,7 +3,9 @@ import { readFileSync } from "node:fs";
 
 /** The script of an esbuild result (with `metafile`), followed by the licence of each package in it. Paths are read from the working directory. */
 export function withNotices({ outputFiles: [{ text }], metafile }) {
-  const folders = Object.keys(metafile.inputs).flatMap((path) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []);
+  const folders = Object.keys(metafile.inputs).flatMap(
+    (path) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? [],
+  );
   const notices = [...new Set(folders)].sort().map((folder) => {
     const { name, version } = JSON.parse(readFileSync(`${folder}/package.json`, "utf8"));
     return `/*! ${name} ${version}\n\n${readFileSync(`${folder}/LICENSE`, "utf8").replaceAll("\r", "").trim()}\n*/\n`;

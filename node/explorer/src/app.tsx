@@ -20,27 +20,53 @@ import { EndpointForm, ProofChip, ProofPage, TrustAlerts, useNetwork } from "./v
 import { developed, routeToObject } from "./workbench/dev.js";
 import { Workbench } from "./workbench/workbench.js";
 
-function View({ route: [page = "", subject = "", ...rest], info, isLost }: { route: string[]; info?: NodeInfo; isLost: boolean }) {
+function View({
+  route: [page = "", subject = "", ...rest],
+  info,
+  isLost,
+}: {
+  route: string[];
+  info?: NodeInfo;
+  isLost: boolean;
+}) {
   if (page === "proof") return <ProofPage />;
   if (page === "secret") return <ViewingKeyRefused />;
-  const connecting = isLost
-    ? <Page title="Choose a node" subtitle="No node has answered so far. Enter the URL of one."><EndpointForm /></Page>
-    : <Page title="Connecting"><Loading /></Page>;
+  const connecting = isLost ? (
+    <Page title="Choose a node" subtitle="No node has answered so far. Enter the URL of one.">
+      <EndpointForm />
+    </Page>
+  ) : (
+    <Page title="Connecting">
+      <Loading />
+    </Page>
+  );
   if (page === "") return <StartPage info={info} connecting={connecting} />;
   if (!info) return connecting;
   switch (page) {
-    case "payments": return <PaymentsPage info={info} />;
-    case "objects": return <ObjectsPage info={info} />;
-    case "program": return <ProgramPage hash={subject} />;
-    case "triangle": return <TrianglePage word={subject || "root"} info={info} />;
-    case "operators": return <OperatorsPage info={info} />;
-    case "shard": return <ShardPage shard={subject} epoch={rest[0]} info={info} />;
-    case "replicas": return <ReplicasPage info={info} />;
-    case "payment": return <PaymentPage id={subject} />;
-    case "account": return <AccountPage address={subject} info={info} />;
-    case "wallet": return <WalletPage name={subject} info={info} />;
-    case "object": return <Workbench address={subject} operation={rest[0]} node={info} />;
-    default: return <NotFound />;
+    case "payments":
+      return <PaymentsPage info={info} />;
+    case "objects":
+      return <ObjectsPage info={info} />;
+    case "program":
+      return <ProgramPage hash={subject} />;
+    case "triangle":
+      return <TrianglePage word={subject || "root"} info={info} />;
+    case "operators":
+      return <OperatorsPage info={info} />;
+    case "shard":
+      return <ShardPage shard={subject} epoch={rest[0]} info={info} />;
+    case "replicas":
+      return <ReplicasPage info={info} />;
+    case "payment":
+      return <PaymentPage id={subject} />;
+    case "account":
+      return <AccountPage address={subject} info={info} />;
+    case "wallet":
+      return <WalletPage name={subject} info={info} />;
+    case "object":
+      return <Workbench address={subject} operation={rest[0]} node={info} />;
+    default:
+      return <NotFound />;
   }
 }
 
@@ -54,7 +80,9 @@ function App() {
   return (
     <NetworkContext.Provider value={network}>
       <Shell route={route} node={node} chip={<ProofChip />} alerts={<TrustAlerts />}>
-        <Boundary key={view}><View route={route} info={node.reply} isLost={isLost} /></Boundary>
+        <Boundary key={view}>
+          <View route={route} info={node.reply} isLost={isLost} />
+        </Boundary>
       </Shell>
     </NetworkContext.Provider>
   );
@@ -64,4 +92,9 @@ function App() {
 if (developed) stayAwake(Infinity);
 routeToObject();
 addEventListener("hashchange", routeToObject);
-render(<Boundary><App /></Boundary>, document.body);
+render(
+  <Boundary>
+    <App />
+  </Boundary>,
+  document.body,
+);

@@ -32,36 +32,52 @@ export function callsFor(balance: bigint, cost: bigint): bigint {
   return calls - (calls % step);
 }
 
-export type Sample = Pick<Operation, "ordinal" | "origin" | "method" | "gas" | "payer"> & { hasFailed: boolean };
+export type Sample = Pick<Operation, "ordinal" | "origin" | "method" | "gas" | "payer"> & {
+  hasFailed: boolean;
+};
 
-const meanOf = (samples: Sample[]) => samples.reduce((sum, { gas }) => sum + gas!, 0n) / BigInt(samples.length);
+const meanOf = (samples: Sample[]) =>
+  samples.reduce((sum, { gas }) => sum + gas!, 0n) / BigInt(samples.length);
 
 /** The mean gas of the calls that the object has paid for. A message brings its own gas, and a nested call is paid by its caller. */
 export function usualCost(samples: Sample[]): bigint | undefined {
-  const paid = samples.filter(({ origin, payer, gas }) => gas && !payer && (origin === "signed" || origin === "schedule"));
+  const paid = samples.filter(
+    ({ origin, payer, gas }) => gas && !payer && (origin === "signed" || origin === "schedule"),
+  );
   return paid.length > 0 ? meanOf(paid) : undefined;
 }
 
 /** The mean gas of each method's successful calls, the dearest method first. */
 export function methodCosts(samples: Sample[]): { method: number; calls: number; gas: bigint }[] {
-  const runs = samples.filter(({ origin, method, gas, hasFailed }) => gas && !hasFailed && origin !== "call" && method !== 0);
+  const runs = samples.filter(
+    ({ origin, method, gas, hasFailed }) => gas && !hasFailed && origin !== "call" && method !== 0,
+  );
   const costOf = (method: number) => {
     const own = runs.filter((sample) => sample.method === method);
     return { method, calls: own.length, gas: meanOf(own) };
   };
-  return [...new Set(runs.map(({ method }) => method))].map(costOf).sort((one, other) => Number(other.gas - one.gas));
+  return [...new Set(runs.map(({ method }) => method))]
+    .map(costOf)
+    .sort((one, other) => Number(other.gas - one.gas));
 }
 
 /** The memo that buys gas, or storage until the quota has so many units. */
-export const purchaseMemo = (holder: string, goods: "gas" | number) => `${holder.slice(holder.indexOf("1") + 1)} ${goods}`;
+export const purchaseMemo = (holder: string, goods: "gas" | number) =>
+  `${holder.slice(holder.indexOf("1") + 1)} ${goods}`;
 
 /** What a memo asks the registry for. Without a holder, it buys for the payer. The registry takes the checksum of any prefix. */
-export function readPurchase(memo: string, prefix: string): { goods: "gas" | "storage"; holder?: string } | undefined {
+export function readPurchase(
+  memo: string,
+  prefix: string,
+): { goods: "gas" | "storage"; holder?: string } | undefined {
   if (memo === "gas" || memo === "storage") return { goods: memo };
   const [, address, wanted] = /^(\w{58})(?: (gas|\d+))?$/.exec(memo) ?? [];
   for (const other of address ? Object.values(PREFIXES) : []) {
     try {
-      return { goods: wanted === "gas" ? "gas" : "storage", holder: addressText(addressBytes(`${other}1${address}`), prefix) };
+      return {
+        goods: wanted === "gas" ? "gas" : "storage",
+        holder: addressText(addressBytes(`${other}1${address}`), prefix),
+      };
     } catch {
       continue;
     }

@@ -5,17 +5,21 @@ import { atNextBeat } from "./pace.js";
 import { Signal, useSignal } from "./signal.js";
 
 /** What the publisher of the page's files has set in a `<meta>` of index.html. */
-export const preset = (name: string) => document.querySelector<HTMLMetaElement>(`meta[name="${name}"]`)?.content || undefined;
+export const preset = (name: string) =>
+  document.querySelector<HTMLMetaElement>(`meta[name="${name}"]`)?.content || undefined;
 
 /** An endpoint's URL for HTTP, unless the text is none. A user name is refused, because it can pass for the host. */
 export function endpointOf(text: string): string | undefined {
   if (!URL.canParse(text)) return undefined;
   const { protocol, username, password, href } = new URL(text);
-  return /^(http|ws)s?:$/.test(protocol) && !username && !password ? href.replace(/^ws/, "http") : undefined;
+  return /^(http|ws)s?:$/.test(protocol) && !username && !password
+    ? href.replace(/^ws/, "http")
+    : undefined;
 }
 
 /** The preset endpoint, or else where this page comes from, also behind a proxy and under a path. */
-export const usualEndpoint = endpointOf(preset("smt-endpoint") ?? "") ?? new URL("./", location.href).href;
+export const usualEndpoint =
+  endpointOf(preset("smt-endpoint") ?? "") ?? new URL("./", location.href).href;
 const linked = new URLSearchParams(location.search).get("endpoint");
 export const endpoint = endpointOf(linked ?? "") ?? usualEndpoint;
 export const badEndpoint = linked !== null && !endpointOf(linked);
@@ -30,7 +34,9 @@ export function kept(name: string): string | undefined {
 }
 
 const connected = new Signal<boolean | undefined>(undefined);
-export const connection = new Connection(endpoint, { status: (isConnected) => connected.set(isConnected) });
+export const connection = new Connection(endpoint, {
+  status: (isConnected) => connected.set(isConnected),
+});
 
 const wasConnected = () => connected.value !== undefined;
 
@@ -40,7 +46,12 @@ export const call = <T>(method: string, params: object = {}) =>
     connection.call<T>(method, params).then(done, failed);
     if (wasConnected()) return;
     const body = JSON.stringify({ jsonrpc: "2.0", id: 0, method, params });
-    fetch(endpoint, { method: "POST", body }).then((answer) => answer.json()).then(({ result }) => result && done(result), () => undefined);
+    fetch(endpoint, { method: "POST", body })
+      .then((answer) => answer.json())
+      .then(
+        ({ result }) => result && done(result),
+        () => undefined,
+      );
   });
 
 export const useConnected = () => useSignal(connected);
@@ -58,13 +69,19 @@ export interface Reply<T> {
   error?: SmtError;
 }
 
-export const asError = (error: unknown) => (error instanceof SmtError ? error : new SmtError("internal", String(error)));
+export const asError = (error: unknown) =>
+  error instanceof SmtError ? error : new SmtError("internal", String(error));
 
 /**
  * What `ask` finds, asked again every `everyMs`; without that, until it is there. It starts anew with other `inputs`, and rests while nobody
  * sees the page. The event `change` of `changes` makes it ask at once.
  */
-export function useAsked<T>(ask: (before?: T) => Promise<T>, inputs: string, everyMs?: number, changes?: EventTarget): Reply<T> {
+export function useAsked<T>(
+  ask: (before?: T) => Promise<T>,
+  inputs: string,
+  everyMs?: number,
+  changes?: EventTarget,
+): Reply<T> {
   const [state, setState] = useState<Reply<T> & { inputs?: string }>({});
   useEffect(() => {
     let cancel = () => {};
@@ -74,7 +91,10 @@ export function useAsked<T>(ask: (before?: T) => Promise<T>, inputs: string, eve
     let wanted = 0;
     const look = async () => {
       if (over || document.hidden || wanted++ > 0) return;
-      const found: Reply<T> = await ask(known).then((reply) => ({ reply }), (error) => ({ error: asError(error) }));
+      const found: Reply<T> = await ask(known).then(
+        (reply) => ({ reply }),
+        (error) => ({ error: asError(error) }),
+      );
       // The answer to an old question would replace that to a newer one.
       if (over) return;
       // The page says when its connection is lost. Nothing would say that an answer is old.
@@ -83,7 +103,8 @@ export function useAsked<T>(ask: (before?: T) => Promise<T>, inputs: string, eve
       over = everyMs === undefined && !found.error?.retryable;
       cancel();
       // A figure that rarely changes should not be missing for long after a passing failure.
-      const isMissing = known === undefined && found.error?.retryable && found.error.kind !== "not_yet";
+      const isMissing =
+        known === undefined && found.error?.retryable && found.error.kind !== "not_yet";
       cancel = atNextBeat(Math.min(everyMs ?? 1000, isMissing ? 2000 : Infinity), look);
       if (wanted > 1) queueMicrotask(look);
       wanted = 0;
@@ -111,6 +132,7 @@ const connections = new Map<string, Connection>();
 
 /** A connection that signs for this network only. It outlives the view, so that a payment goes on when the user looks elsewhere. */
 export function signingConnection(network: Network): Connection {
-  if (!connections.has(network.hash)) connections.set(network.hash, new Connection(endpoint, { network }));
+  if (!connections.has(network.hash))
+    connections.set(network.hash, new Connection(endpoint, { network }));
   return connections.get(network.hash)!;
 }

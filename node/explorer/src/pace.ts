@@ -12,7 +12,16 @@ export function stayAwake(ms = RESTS_AFTER_MS) {
   [...resting].forEach((wake) => wake());
 }
 
-for (const type of ["pointermove", "pointerdown", "keydown", "input", "wheel", "hashchange", "focus"]) addEventListener(type, () => stayAwake(), { passive: true });
+for (const type of [
+  "pointermove",
+  "pointerdown",
+  "keydown",
+  "input",
+  "wheel",
+  "hashchange",
+  "focus",
+])
+  addEventListener(type, () => stayAwake(), { passive: true });
 
 /** Calls a function at the next multiple of a period, so that all parts of a view change in the same frames. Returns what cancels it. */
 export function atNextBeat(everyMs: number, run: () => void): () => void {

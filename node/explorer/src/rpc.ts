@@ -20,7 +20,11 @@ export interface NodeInfo {
   payments: string;
   peers: number;
   disk_free_bytes?: string;
-  limits: { fuel_per_second: string; bytes_per_second: string; prices?: { fee: string; units_max: number } };
+  limits: {
+    fuel_per_second: string;
+    bytes_per_second: string;
+    prices?: { fee: string; units_max: number };
+  };
   faucet?: { address: string; amount_default: string; amount_max: string };
   faucet_url?: string;
   object: string;
@@ -71,7 +75,19 @@ export interface Account {
 }
 
 export interface History {
-  entries: { id: string; direction: "in" | "out"; counterparty: string; amount: string; fee?: string; stage: string; memo: string; returned?: boolean; refusal?: { kind: string; text: string }; collected?: boolean; epoch?: string }[];
+  entries: {
+    id: string;
+    direction: "in" | "out";
+    counterparty: string;
+    amount: string;
+    fee?: string;
+    stage: string;
+    memo: string;
+    returned?: boolean;
+    refusal?: { kind: string; text: string };
+    collected?: boolean;
+    epoch?: string;
+  }[];
   next?: string;
   first_epoch?: string;
 }

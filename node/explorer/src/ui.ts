@@ -9,7 +9,17 @@ import "./ui/states.css";
 export { Chart } from "./ui/chart.js";
 export { Command, Copy, Field, Icon, Tabs, useAction } from "./ui/controls.js";
 export { download } from "./ui/download.js";
-export { counted, duration, foreign, grouped, hashOf, isObject, memo, rate, size } from "./ui/format.js";
+export {
+  counted,
+  duration,
+  foreign,
+  grouped,
+  hashOf,
+  isObject,
+  memo,
+  rate,
+  size,
+} from "./ui/format.js";
 export { Card, Columns, Facts, Page, Stat, Stats } from "./ui/layout.js";
 export { moneyText, parseMoney } from "./ui/money.js";
 export { Pager, useCursors, useSlice } from "./ui/pager.js";

@@ -24,12 +24,22 @@ async function network(): Promise<Map<string, Running>> {
   await command("genesis", "--out", net, "--shards", "3", "--seed", "4", "--epoch-ms", "500");
   rmSync(join(net, "network.toml"));
   const running = new Map<string, Running>();
-  for (const file of readdirSync(join(net, "keys")).filter((file) => file.endsWith(".key")).sort()) {
+  for (const file of readdirSync(join(net, "keys"))
+    .filter((file) => file.endsWith(".key"))
+    .sort()) {
     const bootnode = [...running.values()].slice(0, 1).flatMap(({ peer }) => ["--bootnode", peer]);
-    const replica: Running = { ...(await runFirst(net, file, bootnode)), again: async () => {
-      const others = [...running.values()].filter((other) => other !== replica && other.node.exitCode === null);
-      Object.assign(replica, await run(net, file, new URL(replica.rpc).port, ["--bootnode", others[0]!.peer]));
-    } };
+    const replica: Running = {
+      ...(await runFirst(net, file, bootnode)),
+      again: async () => {
+        const others = [...running.values()].filter(
+          (other) => other !== replica && other.node.exitCode === null,
+        );
+        Object.assign(
+          replica,
+          await run(net, file, new URL(replica.rpc).port, ["--bootnode", others[0]!.peer]),
+        );
+      },
+    };
     running.set(file, replica);
   }
   for (const { rpc } of running.values()) await caughtUp(rpc);
@@ -42,7 +52,8 @@ before(async () => {
 });
 
 /** Shard of an address in a network of three: its third of all numbers. */
-const shardOf = (address: string) => Math.floor((addressBytes(address)[0]! * 256 + addressBytes(address)[1]!) * 3 / 65536);
+const shardOf = (address: string) =>
+  Math.floor(((addressBytes(address)[0]! * 256 + addressBytes(address)[1]!) * 3) / 65536);
 const go = (tab: Page, name: string) => tab.click(`nav >> text=${name}`);
 
 const HOSTILE = `<img src=x onerror=alert(1)>\u202eno\u0007${"W".repeat(28)}`;
@@ -57,152 +68,207 @@ async function showsHarmlessly(tab: Page) {
   assert.equal(await tab.evaluate(() => document.documentElement.scrollWidth), 390, tab.url());
 }
 
-test("a key is made, gets money and pays another shard, and the page shows the way", { skip: skip || skipBrowser }, async () => {
-  const [first] = replicas.values();
-  await open(first!.rpc, async (tab) => {
-    await tab.waitForSelector('svg [aria-label^="Shard 2: working"]');
-    await says(tab, "3 of 3 shards working");
-    await openWallet(tab);
-    const own = (await tab.textContent("#address"))!;
+test(
+  "a key is made, gets money and pays another shard, and the page shows the way",
+  { skip: skip || skipBrowser },
+  async () => {
+    const [first] = replicas.values();
+    await open(first!.rpc, async (tab) => {
+      await tab.waitForSelector('svg [aria-label^="Shard 2: working"]');
+      await says(tab, "3 of 3 shards working");
+      await openWallet(tab);
+      const own = (await tab.textContent("#address"))!;
 
-    const payees = Array.from({ length: 20 }, () => Key.make().address("smtdev"));
-    const payee = payees.find((payee) => shardOf(payee) !== shardOf(own))!;
-    await tab.fill("[name=payee]", payee);
-    await tab.fill("[name=amount]", "250");
-    await tab.fill("[name=memo]", HOSTILE);
-    await tab.click("form button:text-is('Pay')");
-    await tab.click("text=See its way");
-    await tab.waitForFunction(() => [...document.querySelectorAll(".steps .done b")].some((step) => step.textContent === "credited"));
-    await says(tab, /has checked the receipt: replicas \d, \d of shard/);
-    await showsHarmlessly(tab);
+      const payees = Array.from({ length: 20 }, () => Key.make().address("smtdev"));
+      const payee = payees.find((payee) => shardOf(payee) !== shardOf(own))!;
+      await tab.fill("[name=payee]", payee);
+      await tab.fill("[name=amount]", "250");
+      await tab.fill("[name=memo]", HOSTILE);
+      await tab.click("form button:text-is('Pay')");
+      await tab.click("text=See its way");
+      await tab.waitForFunction(() =>
+        [...document.querySelectorAll(".steps .done b")].some(
+          (step) => step.textContent === "credited",
+        ),
+      );
+      await says(tab, /has checked the receipt: replicas \d, \d of shard/);
+      await showsHarmlessly(tab);
 
-    await tab.click("dd a >> nth=0");
-    await says(tab, "−250");
-    await tab.fill("[type=search]", payee);
-    await tab.press("[type=search]", "Enter");
-    await says(tab, "+250");
-    await showsHarmlessly(tab);
-    await tab.fill("[type=search]", "nonsense");
-    await tab.press("[type=search]", "Enter");
-    await tab.locator("[role=search] [role=alert]", { hasText: "Nothing has this name" }).waitFor();
-  });
-});
+      await tab.click("dd a >> nth=0");
+      await says(tab, "−250");
+      await tab.fill("[type=search]", payee);
+      await tab.press("[type=search]", "Enter");
+      await says(tab, "+250");
+      await showsHarmlessly(tab);
+      await tab.fill("[type=search]", "nonsense");
+      await tab.press("[type=search]", "Enter");
+      await tab
+        .locator("[role=search] [role=alert]", { hasText: "Nothing has this name" })
+        .waitFor();
+    });
+  },
+);
 
-test("a viewing key in the search or the URL is neither sent nor shown", { skip: skip || skipBrowser }, async () => {
-  const [first] = replicas.values();
-  const secret = addressText(new Uint8Array(32).fill(7), "smtdevview");
-  await open(await underPath(first!.rpc), async (tab) => {
-    const seen: string[] = [];
-    tab.on("request", (request) => seen.push(request.url(), request.postData() ?? ""));
-    tab.on("websocket", (socket) => socket.on("framesent", ({ payload }) => seen.push(String(payload))));
-    await tab.reload();
-    const search = () => tab.fill("[type=search]", secret).then(() => tab.press("[type=search]", "Enter"));
-    const visit = (hash: string) => tab.evaluate((hash) => void (location.hash = hash), hash);
-    for (const paste of [search, ...["/account/", "/object/", "/payment/", ""].map((view) => () => visit(view + secret.toUpperCase()))]) {
-      await paste();
-      await says(tab, "That was a viewing key");
-      seen.push(await tab.content(), await tab.evaluate(() => location.href));
-      await visit("/nowhere");
-      await says(tab, "no such view");
-    }
-    assert.match(seen.join(), /smt_nodeInfo/);
-    assert.ok(!seen.join().toLowerCase().includes(secret.slice(-20)));
-  });
-});
+test(
+  "a viewing key in the search or the URL is neither sent nor shown",
+  { skip: skip || skipBrowser },
+  async () => {
+    const [first] = replicas.values();
+    const secret = addressText(new Uint8Array(32).fill(7), "smtdevview");
+    await open(await underPath(first!.rpc), async (tab) => {
+      const seen: string[] = [];
+      tab.on("request", (request) => seen.push(request.url(), request.postData() ?? ""));
+      tab.on("websocket", (socket) =>
+        socket.on("framesent", ({ payload }) => seen.push(String(payload))),
+      );
+      await tab.reload();
+      const search = () =>
+        tab.fill("[type=search]", secret).then(() => tab.press("[type=search]", "Enter"));
+      const visit = (hash: string) => tab.evaluate((hash) => void (location.hash = hash), hash);
+      for (const paste of [
+        search,
+        ...["/account/", "/object/", "/payment/", ""].map(
+          (view) => () => visit(view + secret.toUpperCase()),
+        ),
+      ]) {
+        await paste();
+        await says(tab, "That was a viewing key");
+        seen.push(await tab.content(), await tab.evaluate(() => location.href));
+        await visit("/nowhere");
+        await says(tab, "no such view");
+      }
+      assert.match(seen.join(), /smt_nodeInfo/);
+      assert.ok(!seen.join().toLowerCase().includes(secret.slice(-20)));
+    });
+  },
+);
 
-test("an object is found and used, behind a proxy and under a path", { skip: skip || skipBrowser }, async () => {
-  const [first] = replicas.values();
-  const { object } = await call(first!.rpc, "smt_nodeInfo");
-  await open(await underPath(first!.rpc), async (tab) => {
-    await tab.fill("[type=search]", object);
-    await tab.press("[type=search]", "Enter");
-    await says(tab, "nobody: it is built in");
-    await tab.fill("#input-put-key", "visits");
-    await tab.fill("#input-put-value", "40");
-    await tab.press("#call-put button", "Enter");
-    await shows(tab, "answer-put", "done");
-    await shows(tab, "operations", 'put("visits", "40")');
-    await tab.click("#operations a");
-    await says(tab, /Arguments.*visits/);
-    await tab.locator("#changes").locator("td", { hasText: "40" }).waitFor();
-    // By its id alone, at a node of another shard.
-    const id = tab.url().split("/").at(-1)!;
-    await tab.goto([...replicas.values()].at(-1)!.rpc);
-    await tab.fill("[type=search]", id);
-    await tab.press("[type=search]", "Enter");
-    await says(tab, /Arguments.*visits/);
-  });
-});
+test(
+  "an object is found and used, behind a proxy and under a path",
+  { skip: skip || skipBrowser },
+  async () => {
+    const [first] = replicas.values();
+    const { object } = await call(first!.rpc, "smt_nodeInfo");
+    await open(await underPath(first!.rpc), async (tab) => {
+      await tab.fill("[type=search]", object);
+      await tab.press("[type=search]", "Enter");
+      await says(tab, "nobody: it is built in");
+      await tab.fill("#input-put-key", "visits");
+      await tab.fill("#input-put-value", "40");
+      await tab.press("#call-put button", "Enter");
+      await shows(tab, "answer-put", "done");
+      await shows(tab, "operations", 'put("visits", "40")');
+      await tab.click("#operations a");
+      await says(tab, /Arguments.*visits/);
+      await tab.locator("#changes").locator("td", { hasText: "40" }).waitFor();
+      // By its id alone, at a node of another shard.
+      const id = tab.url().split("/").at(-1)!;
+      await tab.goto([...replicas.values()].at(-1)!.rpc);
+      await tab.fill("[type=search]", id);
+      await tab.press("[type=search]", "Enter");
+      await says(tab, /Arguments.*visits/);
+    });
+  },
+);
 
-test("hostile names, texts and values of a program do no harm", { skip: skip || skipBrowser }, async () => {
-  const [first] = replicas.values();
-  const { object } = await call(first!.rpc, "smt_nodeInfo");
-  const long = HOSTILE + "W".repeat(200);
-  const spoil = (key: string, value: any): unknown =>
-    key === "description" ? JSON.stringify(JSON.parse(value, spoil)) : key === "name" || key === "text" ? value + long : value;
-  await open(`${first!.rpc}#/object/${object}`, async (tab) => {
-    await showsHarmlessly(tab);
-    await tab.fill("[id^=input-put][id*=key]", "hostile");
-    await tab.fill("[id^=input-put][id*=value]", long);
-    await tab.click("[id^=call-put] button");
-    await shows(tab, "operations", '("hostile", "<img');
-    await tab.fill("[id^=input-get]", "hostile");
-    await tab.click("[id^=call-get] button");
-    await tab.locator("output", { hasText: "<img" }).waitFor();
-    await showsHarmlessly(tab);
-    await tab.click("#operations a");
-    await tab.locator("td", { hasText: "<img" }).waitFor();
-    await showsHarmlessly(tab);
-  }, (message) => JSON.stringify(JSON.parse(message, spoil)));
-});
+test(
+  "hostile names, texts and values of a program do no harm",
+  { skip: skip || skipBrowser },
+  async () => {
+    const [first] = replicas.values();
+    const { object } = await call(first!.rpc, "smt_nodeInfo");
+    const long = HOSTILE + "W".repeat(200);
+    const spoil = (key: string, value: any): unknown =>
+      key === "description"
+        ? JSON.stringify(JSON.parse(value, spoil))
+        : key === "name" || key === "text"
+          ? value + long
+          : value;
+    await open(
+      `${first!.rpc}#/object/${object}`,
+      async (tab) => {
+        await showsHarmlessly(tab);
+        await tab.fill("[id^=input-put][id*=key]", "hostile");
+        await tab.fill("[id^=input-put][id*=value]", long);
+        await tab.click("[id^=call-put] button");
+        await shows(tab, "operations", '("hostile", "<img');
+        await tab.fill("[id^=input-get]", "hostile");
+        await tab.click("[id^=call-get] button");
+        await tab.locator("output", { hasText: "<img" }).waitFor();
+        await showsHarmlessly(tab);
+        await tab.click("#operations a");
+        await tab.locator("td", { hasText: "<img" }).waitFor();
+        await showsHarmlessly(tab);
+      },
+      (message) => JSON.stringify(JSON.parse(message, spoil)),
+    );
+  },
+);
 
 test("both pages have a strict security policy", { skip: skip || skipBrowser }, async () => {
   const [first] = replicas.values();
   for (const page of ["/", "/object.html"]) {
-    assert.deepEqual((await fetch(new URL(page, first!.rpc))).headers.get("content-security-policy")?.split("; "), [
-      "default-src 'none'", "script-src 'self' 'wasm-unsafe-eval'", "style-src 'self'", "font-src data:", "img-src data:",
-      // The user can choose another endpoint.
-      "connect-src 'self' http: https: ws: wss:",
-      "base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'",
-    ]);
+    assert.deepEqual(
+      (await fetch(new URL(page, first!.rpc))).headers.get("content-security-policy")?.split("; "),
+      [
+        "default-src 'none'",
+        "script-src 'self' 'wasm-unsafe-eval'",
+        "style-src 'self'",
+        "font-src data:",
+        "img-src data:",
+        // The user can choose another endpoint.
+        "connect-src 'self' http: https: ws: wss:",
+        "base-uri 'none'",
+        "form-action 'none'",
+        "frame-ancestors 'none'",
+      ],
+    );
   }
 });
 
-test("a killed replica and a lost connection are seen, and the page goes on without a reload", { skip: skip || skipBrowser }, async () => {
-  const [first, second] = [...replicas.values()];
-  await open(first!.rpc, async (tab) => {
-    await go(tab, "Operators");
-    await go(tab, "Replicas");
-    await says(tab, "9 of 9 are ready");
-    second!.node.kill("SIGKILL");
-    await says(tab, "8 of 9 are ready");
-    await says(tab, "does not answer");
-    await go(tab, "Network");
-    await tab.waitForSelector('[aria-label^="Shard 0: degraded, 2 of 3"] .replica.down');
-    await tab.goBack();
-    await second!.again();
-    await says(tab, "9 of 9 are ready");
+test(
+  "a killed replica and a lost connection are seen, and the page goes on without a reload",
+  { skip: skip || skipBrowser },
+  async () => {
+    const [first, second] = [...replicas.values()];
+    await open(first!.rpc, async (tab) => {
+      await go(tab, "Operators");
+      await go(tab, "Replicas");
+      await says(tab, "9 of 9 are ready");
+      second!.node.kill("SIGKILL");
+      await says(tab, "8 of 9 are ready");
+      await says(tab, "does not answer");
+      await go(tab, "Network");
+      await tab.waitForSelector('[aria-label^="Shard 0: degraded, 2 of 3"] .replica.down');
+      await tab.goBack();
+      await second!.again();
+      await says(tab, "9 of 9 are ready");
 
-    await tab.evaluate(() => Object.assign(window, { same: true }));
-    first!.node.kill("SIGKILL");
-    await shows(tab, "status", "The connection is lost");
-    await first!.again();
-    await shows(tab, "status", "Replica 0/0");
-    await says(tab, "9 of 9 are ready");
-    assert.equal(await tab.evaluate(() => (window as unknown as { same?: boolean }).same), true);
-  });
-});
+      await tab.evaluate(() => Object.assign(window, { same: true }));
+      first!.node.kill("SIGKILL");
+      await shows(tab, "status", "The connection is lost");
+      await first!.again();
+      await shows(tab, "status", "Replica 0/0");
+      await says(tab, "9 of 9 are ready");
+      assert.equal(await tab.evaluate(() => (window as unknown as { same?: boolean }).same), true);
+    });
+  },
+);
 
-test("a replica that has lost its shard shows no old balance", { skip: skip || skipBrowser }, async () => {
-  const [first, ...others] = [...replicas.values()].slice(0, 3);
-  const { faucet } = await call(first!.rpc, "smt_nodeInfo");
-  await open(`${first!.rpc}#/account/${faucet.address}`, async (tab) => {
-    await says(tab, "Balance");
-    others.forEach(({ node }) => node.kill("SIGKILL"));
-    tab.setDefaultTimeout(60_000);
-    await says(tab, "This account: This node has fallen behind");
-    assert.doesNotMatch(await tab.innerText("main"), /Balance/);
-    await tab.goto([...replicas.values()].at(-1)!.rpc);
-    await tab.waitForSelector('[aria-label^="Shard 0: stalled"]');
-  });
-});
+test(
+  "a replica that has lost its shard shows no old balance",
+  { skip: skip || skipBrowser },
+  async () => {
+    const [first, ...others] = [...replicas.values()].slice(0, 3);
+    const { faucet } = await call(first!.rpc, "smt_nodeInfo");
+    await open(`${first!.rpc}#/account/${faucet.address}`, async (tab) => {
+      await says(tab, "Balance");
+      others.forEach(({ node }) => node.kill("SIGKILL"));
+      tab.setDefaultTimeout(60_000);
+      await says(tab, "This account: This node has fallen behind");
+      assert.doesNotMatch(await tab.innerText("main"), /Balance/);
+      await tab.goto([...replicas.values()].at(-1)!.rpc);
+      await tab.waitForSelector('[aria-label^="Shard 0: stalled"]');
+    });
+  },
+);

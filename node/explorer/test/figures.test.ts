@@ -4,7 +4,14 @@ import type { Activity, ShardActivity } from "../src/overview/activity.js";
 import { currentRate, meanFinalMs } from "../src/overview/figures.js";
 import { districtOf, shardsOf, wordsAt } from "../src/overview/hierarchy.js";
 
-const activity = (fields: object) => ({ time_us: "12000000", step_ms: 5000, series: [], shards: [], ...fields }) as unknown as Activity;
+const activity = (fields: object) =>
+  ({
+    time_us: "12000000",
+    step_ms: 5000,
+    series: [],
+    shards: [],
+    ...fields,
+  }) as unknown as Activity;
 
 test("a rate counts only the time that has passed, and a mean weighs each payment equally", () => {
   const series = [
@@ -20,7 +27,14 @@ test("a rate counts only the time that has passed, and a mean weighs each paymen
 
 test("a shard works only if it is ready, complete and in the global cut", () => {
   const health = (change: Partial<ShardActivity>, silent: string[] = []) =>
-    shardsOf(["0"], 3, activity({ shards: [{ shard: "0", readiness: "ready", connected: [0, 1, 2], evidence: 0, ...change }] }), silent)[0]!.health;
+    shardsOf(
+      ["0"],
+      3,
+      activity({
+        shards: [{ shard: "0", readiness: "ready", connected: [0, 1, 2], evidence: 0, ...change }],
+      }),
+      silent,
+    )[0]!.health;
   assert.equal(health({}), "working");
   assert.equal(health({}, ["0"]), "stalled");
   assert.equal(health({ readiness: "no_quorum" }), "stalled");

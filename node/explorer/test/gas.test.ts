@@ -7,33 +7,77 @@ import { type Page } from "playwright-core";
 import { addressBytes, addressText, Key } from "../../../sdk/typescript/src/index.js";
 import { shows, skipBrowser } from "../../../sdk/typescript/test/browser.js";
 import { command, launch, skip } from "../../../sdk/typescript/test/dev.js";
-import { CALL_GAS, callsFor, FEE_GAS, methodCosts, priceOf, purchaseMemo, readPurchase, type Sample, usualCost } from "../src/gas.js";
+import {
+  CALL_GAS,
+  callsFor,
+  FEE_GAS,
+  methodCosts,
+  priceOf,
+  purchaseMemo,
+  readPurchase,
+  type Sample,
+  usualCost,
+} from "../src/gas.js";
 import { audit } from "./audit.js";
 import { call, folder } from "./nodes.js";
 import { open, says } from "./tab.js";
 
 test("prices are rounded up, and the calls that are left are rounded down", () => {
-  assert.deepEqual([0n, 1n, 2000n, 2001n].map((gas) => priceOf(gas, 1000n)), [0n, 1n, 1n, 2n]);
-  assert.deepEqual([-1n, 0n, 985n, 123_456n].map((more) => callsFor(CALL_GAS + more, 10n)), [0n, 1n, 99n, 12_000n]);
+  assert.deepEqual(
+    [0n, 1n, 2000n, 2001n].map((gas) => priceOf(gas, 1000n)),
+    [0n, 1n, 1n, 2n],
+  );
+  assert.deepEqual(
+    [-1n, 0n, 985n, 123_456n].map((more) => callsFor(CALL_GAS + more, 10n)),
+    [0n, 1n, 99n, 12_000n],
+  );
 });
 
 test("a method's cost leaves failures out, and the object's usual cost leaves out what others have paid", () => {
-  const sample = (method: number, gas: bigint, more?: Partial<Sample>): Sample => ({ ordinal: 1n, origin: "signed", method, gas, hasFailed: false, ...more });
-  const samples = [sample(1, 10n), sample(1, 20n), sample(1, 3n, { hasFailed: true }), sample(2, 500n, { payer: "caller" }), sample(3, 90n, { origin: "message" })];
-  assert.deepEqual(methodCosts(samples).map(Object.values), [[2, 1, 500n], [3, 1, 90n], [1, 2, 15n]]);
+  const sample = (method: number, gas: bigint, more?: Partial<Sample>): Sample => ({
+    ordinal: 1n,
+    origin: "signed",
+    method,
+    gas,
+    hasFailed: false,
+    ...more,
+  });
+  const samples = [
+    sample(1, 10n),
+    sample(1, 20n),
+    sample(1, 3n, { hasFailed: true }),
+    sample(2, 500n, { payer: "caller" }),
+    sample(3, 90n, { origin: "message" }),
+  ];
+  assert.deepEqual(methodCosts(samples).map(Object.values), [
+    [2, 1, 500n],
+    [3, 1, 90n],
+    [1, 2, 15n],
+  ]);
   assert.deepEqual([usualCost(samples), usualCost([sample(1, 0n)])], [11n, undefined]);
 });
 
 test("a memo is read as a purchase only if its address has a valid checksum", () => {
   const holder = Key.make().address("smtdev");
   const read = (memo: string) => readPurchase(memo, "smtdev");
-  assert.deepEqual(read(purchaseMemo(addressText(addressBytes(holder), "smt"), "gas")), { goods: "gas", holder });
-  assert.deepEqual([read(purchaseMemo(holder, 7)), read("gas")], [{ goods: "storage", holder }, { goods: "gas" }]);
-  assert.deepEqual([`${"q".repeat(58)} gas`, `${purchaseMemo(holder, "gas")}oline`, ""].map(read), [undefined, undefined, undefined]);
+  assert.deepEqual(read(purchaseMemo(addressText(addressBytes(holder), "smt"), "gas")), {
+    goods: "gas",
+    holder,
+  });
+  assert.deepEqual(
+    [read(purchaseMemo(holder, 7)), read("gas")],
+    [{ goods: "storage", holder }, { goods: "gas" }],
+  );
+  assert.deepEqual([`${"q".repeat(58)} gas`, `${purchaseMemo(holder, "gas")}oline`, ""].map(read), [
+    undefined,
+    undefined,
+    undefined,
+  ]);
 });
 
 async function press(tab: Page, form: string, button: string, values: Record<string, string> = {}) {
-  for (const [field, value] of Object.entries(values)) await tab.fill(`#input-${form}-${field}`, value);
+  for (const [field, value] of Object.entries(values))
+    await tab.fill(`#input-${form}-${field}`, value);
   await tab.click(`#call-${form} .submit button:text-is('${button}')`);
 }
 
@@ -46,14 +90,29 @@ describe("a network with prices", { skip: skip || skipBrowser }, () => {
     url = network.urls[0]!;
     // The first account owns the room of the sample traffic.
     writeFileSync(owner[1]!, network.about.keys[1].seed, { mode: 0o600 });
-    room = JSON.parse(await command("object", "publish", "dist/sample.wasm", "--gas", "0", ...owner, "--json", "--rpc", url)).object;
+    room = JSON.parse(
+      await command(
+        "object",
+        "publish",
+        "dist/sample.wasm",
+        "--gas",
+        "0",
+        ...owner,
+        "--json",
+        "--rpc",
+        url,
+      ),
+    ).object;
   });
   after(() => network.node.kill());
 
   test("a guest previews a call of an empty object, buys it gas, and sees each cost and each refusal", () =>
     open(`${url}#/object/${room}`, async (tab) => {
       assert.equal((await call(url, "smt_nodeInfo")).limits.prices.gas_per_fee, String(FEE_GAS));
-      await Promise.all([shows(tab, "gas-notice", "too little gas"), shows(tab, "gas-left", "Too little for a call")]);
+      await Promise.all([
+        shows(tab, "gas-notice", "too little gas"),
+        shows(tab, "gas-left", "Too little for a call"),
+      ]);
       await tab.getByRole("button", { name: "Guest" }).click();
       await press(tab, "post", "Preview", { text: "hello" });
       await says(tab, /The call would answer:0It would cost about [\d\s]+ gas/);
@@ -67,23 +126,38 @@ describe("a network with prices", { skip: skip || skipBrowser }, () => {
       await tab.keyboard.type("5000\n");
       await shows(tab, "answer-buy-gas", "too_little");
       await press(tab, "buy-gas", "Buy gas", { "-pay": "500000" });
-      await Promise.all([shows(tab, "answer-buy-gas", "has bought gas"), shows(tab, "gas-left", "500\u00a0000For about 10\u00a0000 simple calls")]);
-      await says(tab, /Kept for members1\s000\s000\s000 gas \(price 250\s000\)Each member1\s000\s000 gas a secondAll guests together4\s000\s000 gas/);
+      await Promise.all([
+        shows(tab, "answer-buy-gas", "has bought gas"),
+        shows(tab, "gas-left", "500\u00a0000For about 10\u00a0000 simple calls"),
+      ]);
+      await says(
+        tab,
+        /Kept for members1\s000\s000\s000 gas \(price 250\s000\)Each member1\s000\s000 gas a secondAll guests together4\s000\s000 gas/,
+      );
       assert.equal(await tab.locator("#gas-notice").count(), 0);
 
       // This is the room's first message, so neither the preview nor the unpaid call has run.
       await press(tab, "post", "Call");
       await says(tab, /fuel · What it has changed/);
       assert.equal(await tab.textContent("#answer-post"), "0");
-      const [{ gas }] = (await call(url, "smt_getOperations", { object: room, from: "0" })).operations;
-      for (const card of ["operations", "costs"]) await tab.waitForSelector(`#${card} tr:has-text('post') data[value="${gas}"]`);
+      const [{ gas }] = (await call(url, "smt_getOperations", { object: room, from: "0" }))
+        .operations;
+      for (const card of ["operations", "costs"])
+        await tab.waitForSelector(`#${card} tr:has-text('post') data[value="${gas}"]`);
       await tab.waitForSelector(`#gas data[value="${2_000_000_000n - BigInt(gas)}"]`);
 
       await press(tab, "set_topic", "Call");
-      await Promise.all([shows(tab, "answer-set_topic", "not_owner"), shows(tab, "answer-set_topic", "has not run and has cost nothing")]);
+      await Promise.all([
+        shows(tab, "answer-set_topic", "not_owner"),
+        shows(tab, "answer-set_topic", "has not run and has cost nothing"),
+      ]);
       await command("object", "sponsor", room, "--guests", "1", ...owner, "--rpc", url);
       await press(tab, "post", "Call");
-      await Promise.all([shows(tab, "answer-post", "rate_used_up"), shows(tab, "answer-post", "the next call in about"), shows(tab, "gas", "used up for now")]);
+      await Promise.all([
+        shows(tab, "answer-post", "rate_used_up"),
+        shows(tab, "answer-post", "the next call in about"),
+        shows(tab, "gas", "used up for now"),
+      ]);
       await audit(tab);
 
       await tab.click("#operations tr:has-text('post') a >> nth=0");
@@ -113,17 +187,26 @@ describe("a network with prices", { skip: skip || skipBrowser }, () => {
     const alter = (message: string) => {
       const reply = JSON.parse(message);
       if (reply.result?.sponsor) Object.assign(reply.result, { sponsor, waits_for_gas: true });
-      if (reply.result?.seats) reply.result.seats[0].approves = [(reply.result.announced = { budgets })];
+      if (reply.result?.seats)
+        reply.result.seats[0].approves = [(reply.result.announced = { budgets })];
       return JSON.stringify(reply);
     };
-    await open(`${url}#/object/${room}`, async (tab) => {
-      await shows(tab, "gas-notice", "Scheduled calls are waiting for gas");
-      await tab.waitForSelector(`#gas a[href$="${sponsor}"]`);
-      await tab.click("nav >> text=Operators");
-      await says(tab, /The next cut applies budgets of 123\s000\s000 fuel and 4\sMB a second/);
-      assert.ok((await tab.textContent("#seats .card-head"))!.replace(/\s/g, "").includes(`budgetsof${limits.fuel_per_second}fuel`));
-      await audit(tab);
-    }, alter);
+    await open(
+      `${url}#/object/${room}`,
+      async (tab) => {
+        await shows(tab, "gas-notice", "Scheduled calls are waiting for gas");
+        await tab.waitForSelector(`#gas a[href$="${sponsor}"]`);
+        await tab.click("nav >> text=Operators");
+        await says(tab, /The next cut applies budgets of 123\s000\s000 fuel and 4\sMB a second/);
+        assert.ok(
+          (await tab.textContent("#seats .card-head"))!
+            .replace(/\s/g, "")
+            .includes(`budgetsof${limits.fuel_per_second}fuel`),
+        );
+        await audit(tab);
+      },
+      alter,
+    );
   });
 
   test("the sample traffic buys the gas that it needs", () =>

@@ -10,7 +10,8 @@ import { call } from "./nodes.js";
 import { open, openWallet, pinGenesis, says } from "./tab.js";
 
 async function submit(tab: Page, name: string, values: Record<string, string> = {}) {
-  for (const [field, value] of Object.entries(values)) await tab.fill(`#input-${name}-${field}`, value);
+  for (const [field, value] of Object.entries(values))
+    await tab.fill(`#input-${name}-${field}`, value);
   await tab.press(`#call-${name} button[type=submit]`, "Enter");
 }
 
@@ -19,7 +20,8 @@ async function pay(tab: Page, values: { payee: string; amount: string; memo: str
   await tab.click("form button:text-is('Pay')");
 }
 
-const neverSaysPaid = async (tab: Page) => assert.doesNotMatch(await tab.innerText("main"), /Paid|can spend|has accepted|\naccepted/);
+const neverSaysPaid = async (tab: Page) =>
+  assert.doesNotMatch(await tab.innerText("main"), /Paid|can spend|has accepted|\naccepted/);
 
 describe("money and messages", { skip: skipBrowser || skip || skipCompiler }, () => {
   let network: Awaited<ReturnType<typeof launch>>;
@@ -32,27 +34,39 @@ describe("money and messages", { skip: skipBrowser || skip || skipCompiler }, ()
     rmSync(folder, { recursive: true, force: true });
     await command("object", "new", folder);
     copyFileSync("test/relay.rs", `${folder}/src/lib.rs`);
-    const create = async () => JSON.parse(await command("object", "publish", folder, "--json", "--rpc", url)).object;
+    const create = async () =>
+      JSON.parse(await command("object", "publish", folder, "--json", "--rpc", url)).object;
     [relay, other] = [await create(), await create()];
   });
   after(() => network.node.kill());
 
   test("the wallet counts in the currency of the genesis file, whatever else the node says", () =>
-    open(url, async (tab) => {
-      const payee = Key.make().address("smtdev");
-      await openWallet(tab);
-      await shows(tab, "balance", "1\u00a0000\u00a0GOLD");
-      await pay(tab, { payee, amount: "1.0005", memo: "" });
-      await says(tab, "at most 3 digits after the point");
-      await pay(tab, { payee, amount: "1.005", memo: "" });
-      await shows(tab, "balance", "998.995\u00a0GOLD");
-      assert.equal((await call(url, "smt_getAccount", { address: await tab.textContent("#address") })).balance, "998995");
-    }, (message) => message.replace("GOLD:3", "LEAD:1")));
+    open(
+      url,
+      async (tab) => {
+        const payee = Key.make().address("smtdev");
+        await openWallet(tab);
+        await shows(tab, "balance", "1\u00a0000\u00a0GOLD");
+        await pay(tab, { payee, amount: "1.0005", memo: "" });
+        await says(tab, "at most 3 digits after the point");
+        await pay(tab, { payee, amount: "1.005", memo: "" });
+        await shows(tab, "balance", "998.995\u00a0GOLD");
+        assert.equal(
+          (await call(url, "smt_getAccount", { address: await tab.textContent("#address") }))
+            .balance,
+          "998995",
+        );
+      },
+      (message) => message.replace("GOLD:3", "LEAD:1"),
+    ));
 
   test("a payable method shows its answer or its refusal, and so do the payment's page and the history", () =>
     open(pageOf(relay), async (tab) => {
       await submit(tab, "buy", { item: "7", "-pay": "1.5" });
-      await Promise.all([shows(tab, "call-buy", "GOLD (1\u00a0500 base units)"), shows(tab, "answer-buy", "ticket 7")]);
+      await Promise.all([
+        shows(tab, "call-buy", "GOLD (1\u00a0500 base units)"),
+        shows(tab, "answer-buy", "ticket 7"),
+      ]);
       await tab.click("#call-buy .cost a");
       await says(tab, /Callbuy\(7\).*Resultaccepted.*Answerticket 7/);
       await tab.goBack();
@@ -64,41 +78,59 @@ describe("money and messages", { skip: skipBrowser || skip || skipCompiler }, ()
       await says(tab, /Callbuy\(8\).*Resultrefused.*wrong_price.*2\sGOLD is back with the payer/);
       await neverSaysPaid(tab);
       await tab.click(".facts div:has(dt:text-is('From')) a");
-      await says(tab, /returned.*\+2\sGOLD.*wrong_price.*−2\sGOLDrefusedbuy\(8\).*−1.5\sGOLDsnapshottedbuy\(7\)/);
+      await says(
+        tab,
+        /returned.*\+2\sGOLD.*wrong_price.*−2\sGOLDrefusedbuy\(8\).*−1.5\sGOLDsnapshottedbuy\(7\)/,
+      );
     }));
 
   test("both pay forms wait for the outcome, and only the right receipt decides it", async () => {
     let receipt: string | undefined;
-    let lie = (message: string) => ((receipt ??= /"answer":"\w*","receipt":"(\w+)"/.exec(message)?.[1]), message);
-    await open(url, async (tab) => {
-      await pinGenesis(tab);
-      await openWallet(tab);
-      await pay(tab, { payee: relay, amount: "1", memo: "tip" });
-      await says(tab, "Paid, and the object has accepted it");
-      await pay(tab, { payee: relay, amount: "1", memo: "bribe" });
-      await says(tab, /Not paid: the object has refused it.*only tips are welcome/);
-      await neverSaysPaid(tab);
-      await tab.click("text=See its way");
-      await tab.waitForSelector("#outcome .claim:has-text('refused') .good");
+    let lie = (message: string) => (
+      (receipt ??= /"answer":"\w*","receipt":"(\w+)"/.exec(message)?.[1]),
+      message
+    );
+    await open(
+      url,
+      async (tab) => {
+        await pinGenesis(tab);
+        await openWallet(tab);
+        await pay(tab, { payee: relay, amount: "1", memo: "tip" });
+        await says(tab, "Paid, and the object has accepted it");
+        await pay(tab, { payee: relay, amount: "1", memo: "bribe" });
+        await says(tab, /Not paid: the object has refused it.*only tips are welcome/);
+        await neverSaysPaid(tab);
+        await tab.click("text=See its way");
+        await tab.waitForSelector("#outcome .claim:has-text('refused') .good");
 
-      // The node passes off the accepted payment's outcome as that of the refused one.
-      assert.ok(receipt);
-      lie = (message) => message.replace(/"refusal":\{[^}]*\},"receipt":"\w+"/, `"answer":"f6","receipt":"${receipt}"`);
-      await tab.reload();
-      await shows(tab, "outcome", "The outcome from this node is FALSE");
-      await neverSaysPaid(tab);
+        // The node passes off the accepted payment's outcome as that of the refused one.
+        assert.ok(receipt);
+        lie = (message) =>
+          message.replace(
+            /"refusal":\{[^}]*\},"receipt":"\w+"/,
+            `"answer":"f6","receipt":"${receipt}"`,
+          );
+        await tab.reload();
+        await shows(tab, "outcome", "The outcome from this node is FALSE");
+        await neverSaysPaid(tab);
 
-      lie = (message) => message.replace(/"result":\{"refusal".*"receipt":"\w+"\}/, '"error":{"code":1,"message":"later","data":{"kind":"timeout"}}');
-      await tab.reload();
-      await shows(tab, "outcome", "not known yet");
-      await tab.waitForSelector(".steps .done:has-text('credited')");
-      await neverSaysPaid(tab);
+        lie = (message) =>
+          message.replace(
+            /"result":\{"refusal".*"receipt":"\w+"\}/,
+            '"error":{"code":1,"message":"later","data":{"kind":"timeout"}}',
+          );
+        await tab.reload();
+        await shows(tab, "outcome", "not known yet");
+        await tab.waitForSelector(".steps .done:has-text('credited')");
+        await neverSaysPaid(tab);
 
-      lie = (message) => message;
-      await tab.goto(pageOf(relay));
-      await submit(tab, "receive", { "-pay": "1", memo: "bribe" });
-      await shows(tab, "answer-receive", "The object has refused it, and sends the money back");
-    }, (message) => lie(message));
+        lie = (message) => message;
+        await tab.goto(pageOf(relay));
+        await submit(tab, "receive", { "-pay": "1", memo: "bribe" });
+        await shows(tab, "answer-receive", "The object has refused it, and sends the money back");
+      },
+      (message) => lie(message),
+    );
   });
 
   test("a failed reply stays on the object's page until a guest runs it again, and a nested call is listed", () =>
@@ -106,8 +138,14 @@ describe("money and messages", { skip: skipBrowser || skip || skipCompiler }, ()
       await tab.getByRole("button", { name: "Guest" }).click();
       await submit(tab, "ask", { other });
       assert.equal(await tab.locator("#call-answered").count(), 0);
-      await Promise.all([shows(tab, "failed-replies", "unprepared"), shows(tab, "waiting", "1 message pending")]);
-      await tab.locator("#operations tr", { hasText: "answered" }).locator(".badge:text-is('reply')").waitFor();
+      await Promise.all([
+        shows(tab, "failed-replies", "unprepared"),
+        shows(tab, "waiting", "1 message pending"),
+      ]);
+      await tab
+        .locator("#operations tr", { hasText: "answered" })
+        .locator(".badge:text-is('reply')")
+        .waitFor();
       await tab.click("text=Run again");
       await shows(tab, "failed-replies", "the reply has failed again");
       await submit(tab, "prepare");
@@ -126,9 +164,19 @@ describe("money and messages", { skip: skipBrowser || skip || skipCompiler }, ()
   test("a picture is inscribed from a file, and another visitor sees it and buys it", async () => {
     const page = pageOf(await publish("inscriptions", url));
     await open(page, async (seller) => {
-      const buffer = await seller.screenshot({ type: "jpeg", quality: 30, clip: { x: 0, y: 0, width: 320, height: 200 } });
-      await seller.setInputFiles("#input-inscribe-content--file", { name: "picture.jpg", mimeType: "image/jpeg", buffer });
-      await seller.waitForFunction(() => document.querySelector<HTMLInputElement>("#input-inscribe-content")!.value !== "");
+      const buffer = await seller.screenshot({
+        type: "jpeg",
+        quality: 30,
+        clip: { x: 0, y: 0, width: 320, height: 200 },
+      });
+      await seller.setInputFiles("#input-inscribe-content--file", {
+        name: "picture.jpg",
+        mimeType: "image/jpeg",
+        buffer,
+      });
+      await seller.waitForFunction(
+        () => document.querySelector<HTMLInputElement>("#input-inscribe-content")!.value !== "",
+      );
       await submit(seller, "inscribe");
       const number = (await seller.textContent("#answer-inscribe [data-kind=number]"))!;
       await seller.check("#input-offer-proceeds--some");
@@ -138,10 +186,15 @@ describe("money and messages", { skip: skipBrowser || skip || skipCompiler }, ()
       await open(page, async (buyer) => {
         await buyer.getByRole("button", { name: "Guest" }).click();
         await submit(buyer, "content", { number });
-        await buyer.waitForFunction(() => document.querySelector<HTMLImageElement>("#answer-content img")?.naturalWidth === 320);
+        await buyer.waitForFunction(
+          () =>
+            document.querySelector<HTMLImageElement>("#answer-content img")?.naturalWidth === 320,
+        );
         await submit(buyer, "buy", { number, "-pay": "2.5" });
         await shows(buyer, "call-buy", "The object has accepted 2.5\u00a0GOLD");
-        await buyer.waitForSelector(`#state [href="${await buyer.getAttribute("#caller a", "href")}"]`);
+        await buyer.waitForSelector(
+          `#state [href="${await buyer.getAttribute("#caller a", "href")}"]`,
+        );
       });
     });
   });

@@ -9,8 +9,22 @@ after(() => rmSync(folder, { recursive: true, force: true }));
 
 /** Runs the replica of a key file. */
 export function run(net: string, file: string, port = "0", bootnode: string[] = []) {
-  const place = ["--genesis", join(net, "genesis.bin"), "--keys", join(net, "keys", file), "--state", join(net, file)];
-  return launchReplica([...place, "--rpc", `127.0.0.1:${port}`, "--listen", "/ip4/127.0.0.1/tcp/0", ...bootnode]);
+  const place = [
+    "--genesis",
+    join(net, "genesis.bin"),
+    "--keys",
+    join(net, "keys", file),
+    "--state",
+    join(net, file),
+  ];
+  return launchReplica([
+    ...place,
+    "--rpc",
+    `127.0.0.1:${port}`,
+    "--listen",
+    "/ip4/127.0.0.1/tcp/0",
+    ...bootnode,
+  ]);
 }
 
 /** The same for a replica that has never run. */
@@ -19,9 +33,13 @@ export async function runFirst(net: string, file: string, bootnode: string[] = [
   return run(net, file, "0", bootnode);
 }
 
-export const underPath = async (url: string) => `${(await proxy(Number(new URL(url).port), "/some/path")).url.replace("ws", "http")}/`;
+export const underPath = async (url: string) =>
+  `${(await proxy(Number(new URL(url).port), "/some/path")).url.replace("ws", "http")}/`;
 
 export async function call(url: string, method: string, params = {}) {
-  const answer = await fetch(url, { method: "POST", body: JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }) });
+  const answer = await fetch(url, {
+    method: "POST",
+    body: JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }),
+  });
   return (await answer.json()).result;
 }

@@ -33,7 +33,11 @@ declare const visitAll: (views: View[], lies: Lies, refresh: boolean) => Promise
 /** Runs in the tab, before the page. */
 function install({ pin, nowMs }: { pin: string; nowMs: number }) {
   const tape = new Map<string, Promise<Answer>>();
-  const [green, requests, pending] = [new Set<string>(), new Set<string>(), new Set<Promise<unknown>>()];
+  const [green, requests, pending] = [
+    new Set<string>(),
+    new Set<string>(),
+    new Set<Promise<unknown>>(),
+  ];
   let lies: Lies = {};
 
   const track = <T>(work: Promise<T>) => {
@@ -47,7 +51,13 @@ function install({ pin, nowMs }: { pin: string; nowMs: number }) {
     do await Promise.all(pending).then(turn);
     while (pending.size > 0);
   };
-  const slow = { fetch: window, arrayBuffer: Response.prototype, instantiate: WebAssembly, compile: WebAssembly, generateKey: crypto.subtle };
+  const slow = {
+    fetch: window,
+    arrayBuffer: Response.prototype,
+    instantiate: WebAssembly,
+    compile: WebAssembly,
+    generateKey: crypto.subtle,
+  };
   for (const [name, owner] of Object.entries<any>(slow)) {
     const original = owner[name];
     owner[name] = function (...values: unknown[]) {
@@ -73,9 +83,18 @@ function install({ pin, nowMs }: { pin: string; nowMs: number }) {
         const { events, ...reply } = lies[request] ?? truth;
         const subscription = String(id);
         emit(events ? { id, result: { subscription } } : { id, ...reply });
-        events?.forEach((event) => emit({ method: "smt_subscription", params: { subscription, topic: params.topic, event } }));
+        events?.forEach((event) =>
+          emit({
+            method: "smt_subscription",
+            params: { subscription, topic: params.topic, event },
+          }),
+        );
       };
-      void track(turn().then(() => tape.get(request)!).then(answer));
+      void track(
+        turn()
+          .then(() => tape.get(request)!)
+          .then(answer),
+      );
     }
   }
 
@@ -83,7 +102,9 @@ function install({ pin, nowMs }: { pin: string; nowMs: number }) {
     for (const mark of document.querySelectorAll(".good")) {
       const claim = mark.closest("tr") ?? mark.closest("[data-claim]") ?? mark.parentElement!;
       const label = claim.closest("dd, .stat-value")?.previousElementSibling?.textContent ?? "";
-      const wholeIds = [...claim.querySelectorAll<HTMLElement>("code[title]")].map(({ title }) => title);
+      const wholeIds = [...claim.querySelectorAll<HTMLElement>("code[title]")].map(
+        ({ title }) => title,
+      );
       green.add([label, claim.textContent, ...wholeIds].join(" ").trim());
     }
   };
@@ -109,7 +130,8 @@ function install({ pin, nowMs }: { pin: string; nowMs: number }) {
       await go(route);
       if (click) document.querySelector<HTMLElement>(click)?.click();
       await settle();
-      for (let polls = 0; polls < 8 && document.querySelector("main [aria-busy]"); polls++) await poll();
+      for (let polls = 0; polls < 8 && document.querySelector("main [aria-busy]"); polls++)
+        await poll();
       noteGreen();
       visits.push({ green: [...green], requests: [...requests], text: document.body.textContent! });
       requests.clear();
@@ -124,8 +146,20 @@ function install({ pin, nowMs }: { pin: string; nowMs: number }) {
     throw new Error("this browser stores nothing");
   };
   const setTimeout = (work: () => void, ms?: number) => void (ms || soon(work));
-  Object.assign(window, { WebSocket: Socket, setTimeout, setInterval() {}, requestAnimationFrame: soon, scrollTo() {}, visitAll });
-  new MutationObserver(noteGreen).observe(document, { subtree: true, childList: true, characterData: true, attributeFilter: ["class"] });
+  Object.assign(window, {
+    WebSocket: Socket,
+    setTimeout,
+    setInterval() {},
+    requestAnimationFrame: soon,
+    scrollTo() {},
+    visitAll,
+  });
+  new MutationObserver(noteGreen).observe(document, {
+    subtree: true,
+    childList: true,
+    characterData: true,
+    attributeFilter: ["class"],
+  });
 }
 
 export interface Setting {
@@ -141,17 +175,30 @@ export async function replay(browser: Browser, { ask, pin, script }: Setting) {
   const answers = new Map<string, Answer>();
   await tab.exposeFunction("askNode", async (request: string) => {
     const space = request.indexOf(" ");
-    return answers.set(request, await ask(request.slice(0, space), JSON.parse(request.slice(space)))).get(request);
+    return answers
+      .set(request, await ask(request.slice(0, space), JSON.parse(request.slice(space))))
+      .get(request);
   });
   await tab.addInitScript(install, { pin, nowMs: Date.now() });
   await tab.route(/./, (route) => route.fulfill({ path: "src/index.html" }));
   await useBuiltFiles(tab);
   // Layout and painting would take most of the time.
-  await tab.route(/\.css$/, (route) => route.fulfill({ contentType: "text/css", body: "body { display: none }" }));
-  if (script) await tab.route(/explorer\.js$/, (route) => route.fulfill({ contentType: "text/javascript", body: script }));
+  await tab.route(/\.css$/, (route) =>
+    route.fulfill({ contentType: "text/css", body: "body { display: none }" }),
+  );
+  if (script)
+    await tab.route(/explorer\.js$/, (route) =>
+      route.fulfill({ contentType: "text/javascript", body: script }),
+    );
   await tab.goto("http://localhost/#/nothing");
   /** `refresh`: the header of the page asks its questions again too. */
   const visit = async (views: View[], lies: Lies = {}, refresh = false): Promise<Visit[]> =>
-    JSON.parse(await tab.evaluate(async (text) => JSON.stringify(await visitAll(...(JSON.parse(text) as Parameters<typeof visitAll>))), JSON.stringify([views, lies, refresh])));
+    JSON.parse(
+      await tab.evaluate(
+        async (text) =>
+          JSON.stringify(await visitAll(...(JSON.parse(text) as Parameters<typeof visitAll>))),
+        JSON.stringify([views, lies, refresh]),
+      ),
+    );
   return { tab, visit, answers };
 }

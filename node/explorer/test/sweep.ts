@@ -14,7 +14,8 @@ const EVIDENCE_LENGTH = 400;
 async function firstEvents(url: string, params: any): Promise<Answer> {
   const socket = new WebSocket(url);
   await once(socket, "open");
-  const send = (method: string, params: object) => socket.send(JSON.stringify({ jsonrpc: "2.0", id: method, method, params }));
+  const send = (method: string, params: object) =>
+    socket.send(JSON.stringify({ jsonrpc: "2.0", id: method, method, params }));
   send("smt_subscribe", { ...params, patches: undefined });
   const events = [];
   for await (const [data] of on(socket, "message", { close: ["close"] })) {
@@ -28,13 +29,21 @@ async function firstEvents(url: string, params: any): Promise<Answer> {
   return { events };
 }
 
-export const nodeAt = (url: string): Setting["ask"] => async (method, params) => {
-  if (method === "smt_subscribe") return firstEvents(url, params);
-  const { result, error } = await (await fetch(url, { method: "POST", body: JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }) })).json();
-  // A busy node may have no signed header for a moment.
-  if (error?.data.kind === "not_yet" && /^smt_get(Object)?Proof$/.test(method)) return nodeAt(url)(method, params);
-  return error ? { error } : { result };
-};
+export const nodeAt =
+  (url: string): Setting["ask"] =>
+  async (method, params) => {
+    if (method === "smt_subscribe") return firstEvents(url, params);
+    const { result, error } = await (
+      await fetch(url, {
+        method: "POST",
+        body: JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }),
+      })
+    ).json();
+    // A busy node may have no signed header for a moment.
+    if (error?.data.kind === "not_yet" && /^smt_get(Object)?Proof$/.test(method))
+      return nodeAt(url)(method, params);
+    return error ? { error } : { result };
+  };
 
 /** Other values that are as well-formed as this one, so that the page has no easy reason to refuse them. */
 function plausible(value: unknown, name: string): unknown[] {
@@ -43,22 +52,35 @@ function plausible(value: unknown, name: string): unknown[] {
   if (name === "stage") return ["proven", "void"];
   if (name === "kind") return ["test", "unknown_account"];
   if (value.startsWith("{")) return [value.replaceAll(/"name": ?"/g, "$&x")];
-  if (/^smt[a-z]*1\w{58}$/.test(value)) return [addressText(addressBytes(value).map((byte, at) => (at % 16 === 15 ? byte ^ 1 : byte)), addressPrefix(value))];
+  if (/^smt[a-z]*1\w{58}$/.test(value))
+    return [
+      addressText(
+        addressBytes(value).map((byte, at) => (at % 16 === 15 ? byte ^ 1 : byte)),
+        addressPrefix(value),
+      ),
+    ];
   if (/^\d{1,20}$/.test(value)) return [String(BigInt(value) + 1n)];
   if (!/^([0-9a-f]{2})+$/.test(value)) return [`${value}61`];
   const places = value.length > EVIDENCE_LENGTH ? [0.1, 0.4, 0.7, 1] : [1];
-  return places.map((part) => Math.ceil(part * value.length) - 1).map((at) => value.slice(0, at) + (parseInt(value[at]!, 16) ^ 1).toString(16) + value.slice(at + 1));
+  return places
+    .map((part) => Math.ceil(part * value.length) - 1)
+    .map(
+      (at) =>
+        value.slice(0, at) + (parseInt(value[at]!, 16) ^ 1).toString(16) + value.slice(at + 1),
+    );
 }
 
 /** Copies of a value with one field changed, each with the field's path. Of a list, the first item that has a field stands for all. */
 function* changes(value: any, path: string, seen: Set<string>): Generator<[string, unknown]> {
   if (Array.isArray(value)) {
     for (const [at, item] of value.entries()) {
-      for (const [where, other] of changes(item, `${path}[]`, seen)) yield [where, value.with(at, other)];
+      for (const [where, other] of changes(item, `${path}[]`, seen))
+        yield [where, value.with(at, other)];
     }
   } else if (typeof value === "object" && value !== null) {
     for (const [name, field] of Object.entries(value)) {
-      for (const [where, other] of changes(field, `${path}.${name}`, seen)) yield [where, { ...value, [name]: other }];
+      for (const [where, other] of changes(field, `${path}.${name}`, seen))
+        yield [where, { ...value, [name]: other }];
     }
   } else if (!seen.has(path)) {
     seen.add(path);
@@ -74,10 +96,12 @@ function* liesAbout(request: string, answers: Map<string, Answer>): Generator<[s
   yield* changes(answers.get(request), method, new Set()) as Generator<[string, Answer]>;
   const { result } = answers.get(request)!;
   for (const [name, field] of Object.entries(result ?? {})) {
-    if (JSON.stringify(field).length > EVIDENCE_LENGTH) yield [`${method}.result.${name}`, { result: { ...result, [name]: undefined } }];
+    if (JSON.stringify(field).length > EVIDENCE_LENGTH)
+      yield [`${method}.result.${name}`, { result: { ...result, [name]: undefined } }];
   }
   for (const [other, answer] of answers) {
-    if (methodOf(other) === method && answer.result && !isDeepStrictEqual(answer.result, result)) yield [`${method} about something else`, answer];
+    if (methodOf(other) === method && answer.result && !isDeepStrictEqual(answer.result, result))
+      yield [`${method} about something else`, answer];
   }
 }
 
@@ -95,22 +119,42 @@ export async function sweep(browser: Browser, { views, others, methods = /./, ..
   const { visit, answers } = await replay(browser, setting);
   const [header] = await visit([{ route: "nothing" }], {}, true);
   const honest = await visit([...views, ...others]);
-  views.forEach(({ route, green }, at) => green.forEach((claim) => assert.match(honest[at]!.green.join("\n"), claim, `${route} lacks ${claim}: ${honest[at]!.text}`)));
+  views.forEach(({ route, green }, at) =>
+    green.forEach((claim) =>
+      assert.match(
+        honest[at]!.green.join("\n"),
+        claim,
+        `${route} lacks ${claim}: ${honest[at]!.text}`,
+      ),
+    ),
+  );
   const truths = new Map(answers);
   const [fields, faults] = [new Set<string>(), new Set<string>()];
 
   for (const request of [...truths.keys()].filter((request) => methods.test(methodOf(request)))) {
     const isOfHeader = header!.requests.includes(request);
-    const affected = views.map((view, at) => ({ view, truth: honest[at]! })).filter(({ truth }) => isOfHeader || truth.requests.includes(request));
-    const visitAffected = (lies = {}) => visit(affected.map(({ view }) => view), lies, isOfHeader);
+    const affected = views
+      .map((view, at) => ({ view, truth: honest[at]! }))
+      .filter(({ truth }) => isOfHeader || truth.requests.includes(request));
+    const visitAffected = (lies = {}) =>
+      visit(
+        affected.map(({ view }) => view),
+        lies,
+        isOfHeader,
+      );
     for (const [field, lie] of affected.length > 0 ? liesAbout(request, truths) : []) {
       fields.add(field);
       for (const [at, { green }] of (await visitAffected({ [request]: lie })).entries()) {
-        for (const claim of green) if (!affected[at]!.truth.green.includes(claim)) faults.add(`${field}: ${claim}`);
+        for (const claim of green)
+          if (!affected[at]!.truth.green.includes(claim)) faults.add(`${field}: ${claim}`);
       }
     }
     // A page that a lie had broken for good would pass all later trials.
-    assert.deepEqual((await visitAffected()).map(({ green }) => green.sort()), affected.map(({ truth }) => truth.green.sort()), `after lies about ${request}`);
+    assert.deepEqual(
+      (await visitAffected()).map(({ green }) => green.sort()),
+      affected.map(({ truth }) => truth.green.sort()),
+      `after lies about ${request}`,
+    );
   }
   return { fields, faults: [...faults] };
 }

@@ -13,23 +13,36 @@ export async function useBuiltFiles(where: Page | BrowserContext) {
 }
 
 /** Opens a page. Errors that it does not catch, and whatever its security policy refuses, fail the test. `alter` changes the node's messages. */
-export async function open(url: string, use: (tab: Page) => Promise<void>, alter?: (message: string) => string) {
+export async function open(
+  url: string,
+  use: (tab: Page) => Promise<void>,
+  alter?: (message: string) => string,
+) {
   await browse(async (browser) => {
     const tab = await browser.newPage();
     const errors: string[] = [];
     tab.on("pageerror", (error) => errors.push(error.message));
-    tab.on("console", (message) => message.text().includes("Content Security Policy") && errors.push(message.text()));
+    tab.on(
+      "console",
+      (message) =>
+        message.text().includes("Content Security Policy") && errors.push(message.text()),
+    );
     tab.setDefaultTimeout(20_000);
     await useBuiltFiles(tab);
     if (alter) {
       await tab.route(/\/$/, async (route) => {
         if (route.request().method() !== "POST") return route.continue();
         // The tab may be closed meanwhile.
-        await route.fetch().then(async (response) => route.fulfill({ response, body: alter(await response.text()) })).catch(() => undefined);
+        await route
+          .fetch()
+          .then(async (response) => route.fulfill({ response, body: alter(await response.text()) }))
+          .catch(() => undefined);
       });
       await tab.routeWebSocket(/./, (socket) => {
         const node = socket.connectToServer();
-        node.onMessage((message) => socket.send(typeof message === "string" ? alter(message) : message));
+        node.onMessage((message) =>
+          socket.send(typeof message === "string" ? alter(message) : message),
+        );
       });
     }
     await tab.goto(url);
@@ -43,7 +56,9 @@ export async function openWallet(tab: Page) {
   await tab.click("nav >> text=Wallet");
   await tab.click("text=Make a key");
   await tab.click("text=Get money from the faucet");
-  await tab.waitForFunction(() => Number(document.querySelector<HTMLDataElement>("#balance data")?.value) > 0);
+  await tab.waitForFunction(
+    () => Number(document.querySelector<HTMLDataElement>("#balance data")?.value) > 0,
+  );
 }
 
 /** Pins the node's genesis, without which nothing is green. */
@@ -53,4 +68,5 @@ export async function pinGenesis(tab: Page) {
   await tab.waitForSelector("text=Forget the pinned hash");
 }
 
-export const says = (tab: Page, text: string | RegExp) => tab.locator("main", { hasText: text }).waitFor();
+export const says = (tab: Page, text: string | RegExp) =>
+  tab.locator("main", { hasText: text }).waitFor();

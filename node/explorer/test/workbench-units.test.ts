@@ -8,11 +8,20 @@ import { type Fetch, type Found, NEWEST, search } from "../src/workbench/history
 import { decodeKey, encodeKey } from "../src/workbench/keys.js";
 import { textOf, typed } from "../src/workbench/notation.js";
 
-const fields = (types: Record<string, Type> | Type[]) => Object.entries(types).map(([name, type]) => ({ name, type }));
-const STEP: Type = { choice: "Step", cases: ["Pass", { name: "Bid", fields: fields(["u128"]) }, { name: "Play", fields: fields({ card: { option: "u8" } }) }] };
+const fields = (types: Record<string, Type> | Type[]) =>
+  Object.entries(types).map(([name, type]) => ({ name, type }));
+const STEP: Type = {
+  choice: "Step",
+  cases: [
+    "Pass",
+    { name: "Bid", fields: fields(["u128"]) },
+    { name: "Play", fields: fields({ card: { option: "u8" } }) },
+  ],
+};
 const SCORES: Type = { map: "u8", key: "string" };
 
-const echo = (type: Type, draft: Draft) => textOf(typed(type, encode(parse(type, draft, "smtdev"))), "smtdev");
+const echo = (type: Type, draft: Draft) =>
+  textOf(typed(type, encode(parse(type, draft, "smtdev"))), "smtdev");
 
 test("a description cannot make a small value expensive", () => {
   const many = (item: Plain) => encode(Array(20_000).fill(item));
@@ -26,7 +35,15 @@ test("a description cannot make a small value expensive", () => {
 
 test("an entry of an index is no row, and no row counts twice, however the node spells their keys", () => {
   const table = collectionOf({ name: "a", kind: "table", type: "u8", key: "u8" });
-  const entries = ["6100", "61008a00", "61008a00", "61008A00", "6100ff62", "6100FF62", "62008100"].map((key) => ({ key, value: "01" }));
+  const entries = [
+    "6100",
+    "61008a00",
+    "61008a00",
+    "61008A00",
+    "6100ff62",
+    "6100FF62",
+    "62008100",
+  ].map((key) => ({ key, value: "01" }));
   assert.deepEqual(rowsAmong(entries, table), [{ key: "61008a00", value: "01" }]);
 });
 
@@ -40,7 +57,11 @@ test("a form sends what was typed", () => {
     [{ array: "f32", len: 2 }, '[0.1, "NaN"]', "[0.1, NaN]"],
     [{ map: { set: "u64" }, key: "u8" }, '{"1": [9007199254740993]}', "{1: [9007199254740993]}"],
     [SCORES, '{"__proto__": 1, "a\\": 2": 3}', '{"__proto__": 1, "a\\": 2": 3}'],
-    [{ list: { option: { tuple: [{ option: "u8" }] } } }, "[null, [null], [7]]", "[None, (None), (7)]"],
+    [
+      { list: { option: { tuple: [{ option: "u8" }] } } },
+      "[null, [null], [7]]",
+      "[None, (None), (7)]",
+    ],
     [{ list: STEP }, '["Pass", {"Bid": 5}, {"Play": {}}]', "[Pass, Bid(5), Play { card: None }]"],
   ];
   for (const [type, draft, shown] of cases) assert.equal(echo(type, draft), shown);
@@ -71,8 +92,13 @@ test("a form refuses what it cannot send as it was typed", () => {
 });
 
 test("a blank form is valid, and stays small for a huge array", () => {
-  const type = structOf(fields({ step: STEP, pair: { array: { tuple: ["bool", "f32"] }, len: 2 }, scores: SCORES }));
-  assert.equal(echo(type, blank(type)), "{ step: Pass, pair: [(false, 0), (false, 0)], scores: {} }");
+  const type = structOf(
+    fields({ step: STEP, pair: { array: { tuple: ["bool", "f32"] }, len: 2 }, scores: SCORES }),
+  );
+  assert.equal(
+    echo(type, blank(type)),
+    "{ step: Pass, pair: [(false, 0), (false, 0)], scores: {} }",
+  );
   assert.equal(blank({ array: { array: "bool", len: 256 }, len: 256 }), "[]");
 });
 
@@ -84,16 +110,34 @@ test("a value that lacks its declared type is shown as it is", () => {
 });
 
 test("joiners and flags stay in a text, and changes of direction do not", () => {
-  const needed = "\u0645\u06cc\u200c\u0631\u0648\u0645\n\u{1f468}\u200d\u{1f469} \u{1f3f4}\u{e0067}\u{e0062}\u{e0073}\u{e0063}\u{e0074}\u{e007f}";
+  const needed =
+    "\u0645\u06cc\u200c\u0631\u0648\u0645\n\u{1f468}\u200d\u{1f469} \u{1f3f4}\u{e0067}\u{e0062}\u{e0073}\u{e0063}\u{e0074}\u{e007f}";
   assert.equal(foreign(needed), needed);
   assert.equal(foreign("\u202e\u2066\u200f\u061c\u001b\u{e0067}"), "\ufffd".repeat(6));
 });
 
 test("the key from the test of the SDK is decoded and encoded", () => {
-  const key = Uint8Array.from(Buffer.from("0766fed49818056101010006010901030881000882040102000000", "hex"));
+  const key = Uint8Array.from(
+    Buffer.from("0766fed49818056101010006010901030881000882040102000000", "hex"),
+  );
   const choice: Type = { choice: "", cases: ["A", "B", { name: "C", fields: fields(["bytes"]) }] };
-  assert.deepEqual(decodeKey(key), [-300, 24, "a\0", Uint8Array.of(9), null, true, 1, [2, Uint8Array.of(1)]]);
-  assert.deepEqual(encodeKey({ tuple: ["i16", "u8", "string", { bytes: 1 }, { option: "u8" }, "bool", choice, choice] }, decodeKey(key)), [...key]);
+  assert.deepEqual(decodeKey(key), [
+    -300,
+    24,
+    "a\0",
+    Uint8Array.of(9),
+    null,
+    true,
+    1,
+    [2, Uint8Array.of(1)],
+  ]);
+  assert.deepEqual(
+    encodeKey(
+      { tuple: ["i16", "u8", "string", { bytes: 1 }, { option: "u8" }, "bool", choice, choice] },
+      decodeKey(key),
+    ),
+    [...key],
+  );
   for (const end of key.keys()) assert.throws(() => decodeKey(key.subarray(0, end)));
 });
 
@@ -104,18 +148,25 @@ test("the pages of a growing history have each match once, for bounded work", as
     const fetch: Fetch = async (before, limit) => {
       requests++;
       const older = log.filter(({ ordinal }) => ordinal < before);
-      return { operations: older.slice(0, limit), next: older.length > limit ? older[limit - 1]!.ordinal : 0n };
+      return {
+        operations: older.slice(0, limit),
+        next: older.length > limit ? older[limit - 1]!.ordinal : 0n,
+      };
     };
     const isMatch = ({ ordinal }: Operation) => ordinal % every === 0n;
     let first: Found | undefined;
     for (const added of [0, 3, 0, 11, 80, 2000, 1]) {
-      for (let count = 0; count < added; count++) log.unshift({ ordinal: BigInt(log.length + 1) } as Operation);
+      for (let count = 0; count < added; count++)
+        log.unshift({ ordinal: BigInt(log.length + 1) } as Operation);
       requests = 0;
       first = await search(fetch, isMatch, NEWEST, first);
       assert.ok(requests <= (added < 10 ? 1 : 6));
       const pages = [first];
       while (pages.at(-1)!.next) pages.push(await search(fetch, isMatch, pages.at(-1)!.next!));
-      assert.deepEqual(pages.flatMap(({ matches }) => matches), log.filter(isMatch));
+      assert.deepEqual(
+        pages.flatMap(({ matches }) => matches),
+        log.filter(isMatch),
+      );
     }
   }
 });

@@ -29,19 +29,43 @@ class Watched(Net):
     """Three shards of three, and a follower that is the faucet."""
 
     def __init__(self, stack, folder):
-        faucet = re.search(r"smttest1\w+", launcher.smt("faucet", "new", "--out", folder / "faucet.key"))[0]
-        super().__init__(folder, 3, 200, 0, "--account", f"{address_text(address_bytes(faucet, 'smttest'), 'smtdev')}=1000000")
+        faucet = re.search(
+            r"smttest1\w+", launcher.smt("faucet", "new", "--out", folder / "faucet.key")
+        )[0]
+        super().__init__(
+            folder,
+            3,
+            200,
+            0,
+            "--account",
+            f"{address_text(address_bytes(faucet, 'smttest'), 'smtdev')}=1000000",
+        )
         stack.callback(lambda: launcher.kill(*self.processes.values()))
         self.fired, self.port = set(), launcher.reserve_ports(1)[0]
         for seat in self.seats:
             self.start(seat)
         self.start_faucet(1000)
         self.wait_until_ready()
-        (folder / "alerts.yml").write_text(re.sub(r"(?<=for: )(\d+)m|(?<=\[)(\d+)m", lambda found: f"{2 * int(found[1] or found[2])}s", RULES))
+        (folder / "alerts.yml").write_text(
+            re.sub(
+                r"(?<=for: )(\d+)m|(?<=\[)(\d+)m",
+                lambda found: f"{2 * int(found[1] or found[2])}s",
+                RULES,
+            )
+        )
         targets = json.dumps([self.url(seat)[7:] for seat in self.processes])
-        config = re.sub(r"(?<=targets: ).*", targets, re.sub(r"\d+s", "1s", (DEPLOY / "prometheus.yml").read_text()))
+        config = re.sub(
+            r"(?<=targets: ).*",
+            targets,
+            re.sub(r"\d+s", "1s", (DEPLOY / "prometheus.yml").read_text()),
+        )
         (folder / "prometheus.yml").write_text(config)
-        words = ["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb", f"--web.listen-address={HOST}:{self.port}"]
+        words = [
+            "prometheus",
+            "--config.file=prometheus.yml",
+            "--storage.tsdb.path=tsdb",
+            f"--web.listen-address={HOST}:{self.port}",
+        ]
         stack.enter_context(launcher.Process(*words, log=folder / "prometheus.log", cwd=folder))
 
     def start(self, seat, *flags, **variables):
@@ -57,11 +81,18 @@ class Watched(Net):
         self.start(seat, *flags, **variables)
 
     def query(self, expression):
-        status, text = launcher.request(f"http://{HOST}:{self.port}", f"/api/v1/query?query={expression}")
-        return [row["metric"] for row in json.loads(text)["data"]["result"]] if status == 200 else []
+        status, text = launcher.request(
+            f"http://{HOST}:{self.port}", f"/api/v1/query?query={expression}"
+        )
+        return (
+            [row["metric"] for row in json.loads(text)["data"]["result"]] if status == 200 else []
+        )
 
     def firing(self):
-        return {(alert["alertname"], alert["instance"]) for alert in self.query("ALERTS{alertstate='firing'}")}
+        return {
+            (alert["alertname"], alert["instance"])
+            for alert in self.query("ALERTS{alertstate='firing'}")
+        }
 
     def expect(self, fault, **seats):
         """Waits until each of these alerts fires for its seat."""
@@ -74,7 +105,9 @@ class Watched(Net):
         until("all alerts end", lambda: not self.query("ALERTS"), pause=0.5)
 
     def library(self, source):
-        launcher.run("cc", "-shared", "-fPIC", "-o", library := self.folder / f"{source.stem}.so", source)
+        launcher.run(
+            "cc", "-shared", "-fPIC", "-o", library := self.folder / f"{source.stem}.so", source
+        )
         return str(library)
 
 
@@ -95,11 +128,18 @@ def cause_faults(net):
     # These faults do not affect each other.
     (net.folder / "slow_sync.c").write_text(SLOW_SYNC)
     net.restart("0-0", LD_PRELOAD=net.library(net.folder / "slow_sync.c"))
-    net.restart("1-0", LD_PRELOAD=net.library(ROOT / "node/tests/all/support/wrongclock.c"), WRONGCLOCK_S="60")
+    net.restart(
+        "1-0",
+        LD_PRELOAD=net.library(ROOT / "node/tests/all/support/wrongclock.c"),
+        WRONGCLOCK_S="60",
+    )
     net.restart("2-0", "--disk-reserve-mib", (shutil.disk_usage(net.folder).free >> 20) - 1000)
     net.stop("follower")
     shutil.rmtree(net.folder / "follower")
-    until("the replicas have pruned", lambda: min(net.metric(seat, "smt_first_epoch") for seat in net.seats) > 0)
+    until(
+        "the replicas have pruned",
+        lambda: min(net.metric(seat, "smt_first_epoch") for seat in net.seats) > 0,
+    )
     net.start_faucet(2_000_000, "--archive", "archive")
     net.smt("budgets", "approve", "--fuel-per-second", 50_000_000, "--state", "2-1", "--confirm")
     net.expect("a slow disk", SmtDiskSlow="0-0")

@@ -51,12 +51,31 @@ class Net:
         self.folder, self.processes, self.keys = folder, {}, [Key.make() for _ in range(payers)]
         self.shards = ["root"] if shards == 1 else [str(shard) for shard in range(shards)]
         self.seats = [f"{shard}-{replica}" for shard in self.shards for replica in range(3)]
-        self.env = launcher.environment(SMT_WALLET_DIR=folder / "wallet", XDG_CACHE_HOME=folder / "cache")
-        funded = [word for key in self.keys for word in ("--account", f"{key.address(PREFIX)}={BALANCE}")]
-        made = self.smt("genesis", "--out", "net", "--shards", shards, "--seed", 1, "--epoch-ms", epoch_ms, *funded, *genesis_flags)
+        self.env = launcher.environment(
+            SMT_WALLET_DIR=folder / "wallet", XDG_CACHE_HOME=folder / "cache"
+        )
+        funded = [
+            word for key in self.keys for word in ("--account", f"{key.address(PREFIX)}={BALANCE}")
+        ]
+        made = self.smt(
+            "genesis",
+            "--out",
+            "net",
+            "--shards",
+            shards,
+            "--seed",
+            1,
+            "--epoch-ms",
+            epoch_ms,
+            *funded,
+            *genesis_flags,
+        )
         self.env["SMT_GENESIS_HASH"] = self.genesis = re.search("[0-9a-f]{64}", made)[0]
         ports = launcher.reserve_ports(2 * len(self.seats) + 2)
-        self.ports = {seat: (ports[2 * index], ports[2 * index + 1]) for index, seat in enumerate([*self.seats, "follower"])}
+        self.ports = {
+            seat: (ports[2 * index], ports[2 * index + 1])
+            for index, seat in enumerate([*self.seats, "follower"])
+        }
         self.peers = {seat: self.smt("init", "--state", seat).split()[1] for seat in self.seats}
         for seat in self.seats:
             self.smt("init", "--first-start", "--state", seat)
@@ -75,13 +94,29 @@ class Net:
 
     def start(self, seat, *flags, keys=None, ports=None):
         """`ports` are those at which it reaches the replicas, by default their own."""
-        words = ["run", "--genesis", "net/genesis.bin", "--state", seat, "--rpc", self.url(seat)[7:], "--log", "info", *flags]
+        words = [
+            "run",
+            "--genesis",
+            "net/genesis.bin",
+            "--state",
+            seat,
+            "--rpc",
+            self.url(seat)[7:],
+            "--log",
+            "info",
+            *flags,
+        ]
         words += ["--listen", f"/ip4/{HOST}/tcp/{self.ports[seat][1]}"]
         words += [] if seat == "follower" else ["--keys", keys or f"net/keys/{seat}.key"]
         for other in set(self.seats) - {seat}:
-            words += ["--bootnode", f"/ip4/{HOST}/tcp/{(ports or {}).get(other, self.ports[other][1])}/p2p/{self.peers[other]}"]
+            words += [
+                "--bootnode",
+                f"/ip4/{HOST}/tcp/{(ports or {}).get(other, self.ports[other][1])}/p2p/{self.peers[other]}",
+            ]
         env = {name: value for name, value in self.env.items() if not name.startswith("SMT_")}
-        self.processes[seat] = launcher.start(*words, log=self.folder / f"{seat}.log", env=env, cwd=self.folder)
+        self.processes[seat] = launcher.start(
+            *words, log=self.folder / f"{seat}.log", env=env, cwd=self.folder
+        )
 
     def wait_until_ready(self):
         launcher.wait_until_ready(*map(self.url, self.processes))
@@ -103,9 +138,17 @@ class Load:
 
     def __init__(self, net, seed, size, seconds, wait="final"):
         """A key makes `size` payments every so many `seconds`."""
-        self.net, self.paid, self.calls, self.stops, self.threads = net, {}, {}, threading.Event(), []
+        self.net, self.paid, self.calls, self.stops, self.threads = (
+            net,
+            {},
+            {},
+            threading.Event(),
+            [],
+        )
         self.errors = []
-        self.payees = [key.address(PREFIX) for key in net.keys] + [Key.make().address(PREFIX) for _ in range(1000)]
+        self.payees = [key.address(PREFIX) for key in net.keys] + [
+            Key.make().address(PREFIX) for _ in range(1000)
+        ]
         for number, key in enumerate(net.keys):
             self.spawn(self._pay, key, random.Random(f"{seed} {number}"), size, seconds, wait)
 
@@ -131,19 +174,55 @@ class Load:
         payees = [(payee, address_bytes(payee, PREFIX)) for payee in self.payees if payee != own]
         urls = self.net.urls(self.net.shard_of(own))
         while not self.stops.wait(max(0, due - time.monotonic())):
-            due, chosen = max(due + seconds, time.monotonic() - 1), [(*chance.choice(payees), chance.randint(1, 10**6)) for _ in range(size)]
-            records = [Record(self.net.number, key.public_key, seq + at, Terms(raw, amount, b""), chance.getrandbits(64)) for at, (_, raw, amount) in enumerate(chosen)]
-            params, seq = {"payments": [(record.encode() + key.sign(record.id)).hex() for record in records], "wait": wait, "timeout_ms": 3000}, seq + size
+            due, chosen = (
+                max(due + seconds, time.monotonic() - 1),
+                [(*chance.choice(payees), chance.randint(1, 10**6)) for _ in range(size)],
+            )
+            records = [
+                Record(
+                    self.net.number,
+                    key.public_key,
+                    seq + at,
+                    Terms(raw, amount, b""),
+                    chance.getrandbits(64),
+                )
+                for at, (_, raw, amount) in enumerate(chosen)
+            ]
+            params, seq = (
+                {
+                    "payments": [
+                        (record.encode() + key.sign(record.id)).hex() for record in records
+                    ],
+                    "wait": wait,
+                    "timeout_ms": 3000,
+                },
+                seq + size,
+            )
 
             def is_done():
                 url = chance.choice(urls)
-                outcomes = (launcher.call(url, "smt_submitTransactions", params) or {}).get("outcomes", [{"error": 1}])
+                outcomes = (launcher.call(url, "smt_submitTransactions", params) or {}).get(
+                    "outcomes", [{"error": 1}]
+                )
                 if not any("error" in outcome for outcome in outcomes):
                     return True
-                return int((launcher.call(url, "smt_getAccount", {"address": own}) or {"snapshot": {"next_seq": 0}})["snapshot"]["next_seq"]) >= seq
+                return (
+                    int(
+                        (
+                            launcher.call(url, "smt_getAccount", {"address": own})
+                            or {"snapshot": {"next_seq": 0}}
+                        )["snapshot"]["next_seq"]
+                    )
+                    >= seq
+                )
 
             until(f"{own} pays up to seq {seq}", is_done)
-            self.paid.update({record.id.hex(): (own, payee, amount) for record, (payee, _, amount) in zip(records, chosen)})
+            self.paid.update(
+                {
+                    record.id.hex(): (own, payee, amount)
+                    for record, (payee, _, amount) in zip(records, chosen)
+                }
+            )
 
     def post(self, chat, owner, seconds):
         """Posts to a chat room until the load stops. Each call has a lane of its own."""
@@ -151,10 +230,28 @@ class Load:
         for lane in range(1 << 62):
             method, arguments = 4, cbor2.dumps([f"post {lane}"])
             expiry = int(time.time() + 300) * 10**6
-            call = struct.pack("<I32s32sQQQQBII", self.net.number, target, owner.public_key, lane, 0, expiry, 2_000_000, 0, method, len(arguments)) + arguments
+            call = (
+                struct.pack(
+                    "<I32s32sQQQQBII",
+                    self.net.number,
+                    target,
+                    owner.public_key,
+                    lane,
+                    0,
+                    expiry,
+                    2_000_000,
+                    0,
+                    method,
+                    len(arguments),
+                )
+                + arguments
+            )
             id = digest("smt 2026-12-22 operation", call)
             params = {"operation": (call + owner.sign(id)).hex(), "timeout_ms": 3000}
-            until("a post runs", lambda: launcher.call(random.choice(urls), "smt_submitOperation", params))
+            until(
+                "a post runs",
+                lambda: launcher.call(random.choice(urls), "smt_submitOperation", params),
+            )
             self.calls[id.hex()] = arguments.hex()
             if self.stops.wait(seconds):
                 return
@@ -173,7 +270,9 @@ def published(folder, is_stalling=False):
                 time.sleep(3600)
             super().copyfile(source, output)
 
-    with http.server.ThreadingHTTPServer((HOST, 0), functools.partial(Quiet, directory=folder)) as server:
+    with http.server.ThreadingHTTPServer(
+        (HOST, 0), functools.partial(Quiet, directory=folder)
+    ) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         yield f"http://{HOST}:{server.server_port}"
         server.shutdown()
@@ -188,7 +287,9 @@ def history(url, address, **first):
     entries, (name,) = [], first or ["before"]
     params = {"address": address, "limit": 37, **first}
     while True:
-        page = until("a page of the history", lambda: launcher.call(url, "smt_getAccountHistory", params))
+        page = until(
+            "a page of the history", lambda: launcher.call(url, "smt_getAccountHistory", params)
+        )
         entries += page["entries"]
         if not page.get("next") or (name == "after" and not page["entries"]):
             return entries
@@ -207,7 +308,10 @@ def streamed(url, shard, last):
 
 
 def outlast_faults(folder, options):
-    net, chance = Net(folder, 3, 200, 12, "--public-limits", "--fee", 3), random.Random(options.seed)
+    net, chance = (
+        Net(folder, 3, 200, 12, "--public-limits", "--fee", 3),
+        random.Random(options.seed),
+    )
 
     def start(seat, **more):
         net.start(seat, "--retain-epochs", RETAINED, "--archive", f"archive-{seat}", **more)
@@ -223,8 +327,23 @@ def outlast_faults(folder, options):
     owner = net.keys[0]
     (folder / "owner.key").touch(0o600)
     (folder / "owner.key").write_text(owner.export())
-    publish = ["object", "publish", TARGET / "programs/chat.wasm", "--key-file", "owner.key", "--units", 512, "--gas", 10**7, "--yes", "--json"]
-    chats = [re.search(r"smtdev1\w+", net.smt(*publish, "--rpc", net.urls(shard)[0]))[0] for shard in net.shards]
+    publish = [
+        "object",
+        "publish",
+        TARGET / "programs/chat.wasm",
+        "--key-file",
+        "owner.key",
+        "--units",
+        512,
+        "--gas",
+        10**7,
+        "--yes",
+        "--json",
+    ]
+    chats = [
+        re.search(r"smtdev1\w+", net.smt(*publish, "--rpc", net.urls(shard)[0]))[0]
+        for shard in net.shards
+    ]
     net.keys.remove(owner)
     load = Load(net, options.seed, max(1, options.payments // 1500), 1)
     for chat in chats:
@@ -248,20 +367,41 @@ def outlast_faults(folder, options):
     start("1-2", keys="new.key")
     for seat in ("1-0", "1-1"):
         net.smt("seat", "approve", "new.request", "--state", seat, "--although-it-votes", "--yes")
-    until("the seat is replaced", lambda: "done" in launcher.attempt(launcher.program(), "seat", "status", "--state", folder / "1-2").stdout, 0.5)
+    until(
+        "the seat is replaced",
+        lambda: (
+            "done"
+            in launcher.attempt(
+                launcher.program(), "seat", "status", "--state", folder / "1-2"
+            ).stdout
+        ),
+        0.5,
+    )
     print("all replicas are killed at once", flush=True)
     net.stop(how=signal.SIGKILL)
     for seat in net.seats:
         start(seat, keys="new.key" if seat == "1-2" else None)
     net.wait_until_ready()
-    until(f"{options.payments} payments and operations", lambda: load.errors or len(load.paid) + len(load.calls) >= options.payments, 1, 1200)
+    until(
+        f"{options.payments} payments and operations",
+        lambda: load.errors or len(load.paid) + len(load.calls) >= options.payments,
+        1,
+        1200,
+    )
     load.stop()
     wait_epochs("0-0", RETAINED + 40)
     print(f"{len(load.paid)} payments and {len(load.calls)} operations", flush=True)
 
-    until("no node lacks an epoch", lambda: all(net.metric(seat, "smt_first_epoch") == 0 for seat in net.seats), 0.5)
+    until(
+        "no node lacks an epoch",
+        lambda: all(net.metric(seat, "smt_first_epoch") == 0 for seat in net.seats),
+        0.5,
+    )
     balances = ask_nodes(net, load, chance)
-    indexed = {shard: streamed(net.url("1-2"), shard, net.metric(f"{shard}-0", "smt_epoch")) for shard in net.shards}
+    indexed = {
+        shard: streamed(net.url("1-2"), shard, net.metric(f"{shard}-0", "smt_epoch"))
+        for shard in net.shards
+    }
     net.stop()
     for seat in net.seats:
         shutil.rmtree(folder / seat)
@@ -278,14 +418,29 @@ def ask_nodes(net, load, chance):
             found = launcher.call(url, "smt_getTransaction", {"id": id})
             receipt = bytes.fromhex(launcher.call(url, "smt_getReceipt", {"id": id})["receipt"])
             paid = connection.verify_receipt(receipt)
-            assert found["stage"] == "credited" and receipt[:4] == b"hist" and (paid.id, paid.payer, paid.payee, paid.amount) == (id, payer, payee, amount)
+            assert (
+                found["stage"] == "credited"
+                and receipt[:4] == b"hist"
+                and (paid.id, paid.payer, paid.payee, paid.amount) == (id, payer, payee, amount)
+            )
     check(True, "any node finds an old payment, and the Python client verifies its receipt")
     for address in [net.keys[0].address(PREFIX), *chance.sample(load.payees, 5)]:
-        wanted, urls = {id for id, parties in load.paid.items() if address in parties}, net.urls(net.shard_of(address))
+        wanted, urls = (
+            {id for id, parties in load.paid.items() if address in parties},
+            net.urls(net.shard_of(address)),
+        )
         forwards, backwards = history(urls[0], address, after=""), history(urls[2], address)
-        assert sorted(entry["id"] for entry in forwards) == sorted(wanted) and forwards == backwards[::-1], f"the history of {address}"
+        assert (
+            sorted(entry["id"] for entry in forwards) == sorted(wanted)
+            and forwards == backwards[::-1]
+        ), f"the history of {address}"
     check(True, "histories list each payment once, in both directions and on different replicas")
-    accounts = {address: launcher.call(net.urls(net.shard_of(address))[0], "smt_getAccount", {"address": address}) for address in load.payees}
+    accounts = {
+        address: launcher.call(
+            net.urls(net.shard_of(address))[0], "smt_getAccount", {"address": address}
+        )
+        for address in load.payees
+    }
     return {address: int(account["balance"]) for address, account in accounts.items() if account}
 
 
@@ -297,23 +452,64 @@ def audit(net, load, chance, balances, indexed):
     for seat in ("0-0", "1-2", "2-1"):
         with published(net.folder / f"archive-{seat}") as url:
             net.smt("archive", "fetch", url, "all")
-    payments, operations, events = (exported(net, table) for table in ("payments", "operations", "events"))
+    payments, operations, events = (
+        exported(net, table) for table in ("payments", "operations", "events")
+    )
     ids = collections.Counter(row["id"] for row in payments + operations)
-    check(max(ids.values()) == 1 and all(id in ids for id in [*load.paid, *load.calls]), "the export has each payment and operation once")
+    check(
+        max(ids.values()) == 1 and all(id in ids for id in [*load.paid, *load.calls]),
+        "the export has each payment and operation once",
+    )
     payers = {key.address(PREFIX) for key in net.keys}
-    check({row["id"]: (row["payer"], row["payee"], int(row["amount"])) for row in payments if row["payer"] in payers} == load.paid, "its payments are those that were signed")
-    check(all(row["arguments"] == load.calls[row["id"]] and not row["error"] for row in operations if row["id"] in load.calls), "and so are its operations")
-    for table, rows, key in (("payments", payments, "id"), ("operations", operations, "id"), ("events", events, "value")):
-        assert [row[key] for shard in net.shards for row in indexed[shard][table]] == [row[key] for row in rows], table
-    check(len(events) == len(load.calls) > 0, f"an indexer has got the same rows over JSON-RPC, with {len(events)} events")
+    check(
+        {
+            row["id"]: (row["payer"], row["payee"], int(row["amount"]))
+            for row in payments
+            if row["payer"] in payers
+        }
+        == load.paid,
+        "its payments are those that were signed",
+    )
+    check(
+        all(
+            row["arguments"] == load.calls[row["id"]] and not row["error"]
+            for row in operations
+            if row["id"] in load.calls
+        ),
+        "and so are its operations",
+    )
+    for table, rows, key in (
+        ("payments", payments, "id"),
+        ("operations", operations, "id"),
+        ("events", events, "value"),
+    ):
+        assert [row[key] for shard in net.shards for row in indexed[shard][table]] == [
+            row[key] for row in rows
+        ], table
+    check(
+        len(events) == len(load.calls) > 0,
+        f"an indexer has got the same rows over JSON-RPC, with {len(events)} events",
+    )
     postings, sums = exported(net, "postings"), collections.Counter()
     for row in postings:
         sums[row["account"]] += int(row["amount"])
-    check(all(sums[address] == balance for address, balance in balances.items()), f"the sums of its postings are the last balances of {len(balances)} accounts")
-    check(sum(sums.values()) == sum(int(row["amount"]) for row in postings if row["reason"] == "opening"), "and add up to the supply")
+    check(
+        all(sums[address] == balance for address, balance in balances.items()),
+        f"the sums of its postings are the last balances of {len(balances)} accounts",
+    )
+    check(
+        sum(sums.values())
+        == sum(int(row["amount"]) for row in postings if row["reason"] == "opening"),
+        "and add up to the supply",
+    )
     for row in chance.sample(payments, 20) + chance.sample(operations, 10):
         net.smt("archive", "receipt", "all", row["id"], "--epoch", row["epoch"], "--out", row["id"])
-        assert json.loads(net.smt("receipt", "verify", row["id"], "--genesis", "all/genesis.bin", "--json"))["id"] == row["id"]
+        assert (
+            json.loads(
+                net.smt("receipt", "verify", row["id"], "--genesis", "all/genesis.bin", "--json")
+            )["id"]
+            == row["id"]
+        )
     check(True, "sampled receipts verify")
     check_interruptions(net)
     check_statements_and_pruning(net, postings, sums)
@@ -322,7 +518,9 @@ def audit(net, load, chance, balances, indexed):
 def check_interruptions(net):
     def run_twice(note, *words):
         """Kills a command once it has noted its progress, and repeats it. The first run is paused most of the time, so that it cannot end too soon."""
-        process = launcher.start(*words, log=net.folder / "interrupted.log", env=net.env, cwd=net.folder)
+        process = launcher.start(
+            *words, log=net.folder / "interrupted.log", env=net.env, cwd=net.folder
+        )
         while not any(net.folder.glob(note)):
             assert process.poll() is None, f"{words} has ended without a note"
             for how, seconds in ((signal.SIGCONT, 0.002), (signal.SIGSTOP, 0.1)):
@@ -331,15 +529,29 @@ def check_interruptions(net):
         process.kill()
         process.wait()
         again = launcher.attempt(launcher.program(), *words, env=net.env, cwd=net.folder)
-        return again.returncode == 0 and "continuing an interrupted" in again.stdout + (again.stderr or "")
+        return again.returncode == 0 and "continuing an interrupted" in again.stdout + (
+            again.stderr or ""
+        )
 
-    continues = run_twice("postings.csv.progress", "archive", "export", "postings", "all", "--out", "postings.csv")
-    check(continues and (net.folder / "postings.csv").read_text().strip() == net.smt("archive", "export", "postings", "all"), "a killed export continues, and has the same rows")
-    check(run_twice("cache/smt-node/archive-verify-*.json", "archive", "verify", "all"), "a killed verification continues")
+    continues = run_twice(
+        "postings.csv.progress", "archive", "export", "postings", "all", "--out", "postings.csv"
+    )
+    check(
+        continues
+        and (net.folder / "postings.csv").read_text().strip()
+        == net.smt("archive", "export", "postings", "all"),
+        "a killed export continues, and has the same rows",
+    )
+    check(
+        run_twice("cache/smt-node/archive-verify-*.json", "archive", "verify", "all"),
+        "a killed verification continues",
+    )
 
 
 def check_statements_and_pruning(net, postings, sums):
-    address = max((key.address(PREFIX) for key in net.keys), key=lambda address: net.shard_of(address) == "1")
+    address = max(
+        (key.address(PREFIX) for key in net.keys), key=lambda address: net.shard_of(address) == "1"
+    )
     own = [row for row in postings if row["account"] == address and row["reason"] != "opening"]
     begin, end = own[len(own) * 3 // 4]["time"], own[-len(own) // 10]["time"]
 
@@ -349,14 +561,26 @@ def check_statements_and_pruning(net, postings, sums):
 
     first, within = statement("first"), [row for row in own if begin <= row["time"] < end]
     opening = BALANCE + sum(int(row["amount"]) for row in own if row["time"] < begin)
-    assert (int(first["opening"]["balance"]), int(first["closing"]["balance"])) == (opening, opening + sum(int(row["amount"]) for row in within))
-    check({line["id"] for line in first["lines"]} == {row["id"] for row in within}, f"a statement has the {len(first['lines'])} payments of its time")
-    check("deleted" in net.smt("archive", "prune", "all", "--before", begin, "--yes"), "the archive is pruned")
+    assert (int(first["opening"]["balance"]), int(first["closing"]["balance"])) == (
+        opening,
+        opening + sum(int(row["amount"]) for row in within),
+    )
+    check(
+        {line["id"] for line in first["lines"]} == {row["id"] for row in within},
+        f"a statement has the {len(first['lines'])} payments of its time",
+    )
+    check(
+        "deleted" in net.smt("archive", "prune", "all", "--before", begin, "--yes"),
+        "the archive is pruned",
+    )
     net.smt("archive", "verify", "all")
     later = collections.Counter()
     for row in exported(net, "postings"):
         later[row["account"]] += int(row["amount"])
-    check(statement("second") == first and +later == +sums, "it still verifies, and gives the same statement and the same balances")
+    check(
+        statement("second") == first and +later == +sums,
+        "it still verifies, and gives the same statement and the same balances",
+    )
 
 
 def fill_and_mend(folder, options):
@@ -367,25 +591,56 @@ def fill_and_mend(folder, options):
     net.start("follower", "--follow", "root", "--archive", "published")
     net.wait_until_ready()
     load = Load(net, options.seed, 1, 0.1)
-    until("two windows have passed", lambda: net.metric("follower", "smt_archive_last_epoch") > 512, 0.5)
+    until(
+        "two windows have passed",
+        lambda: net.metric("follower", "smt_archive_last_epoch") > 512,
+        0.5,
+    )
     load.stop()
-    until("the first follower has sealed every payment", lambda: len(exported(net, "payments", "published")) == len(load.paid), 0.5)
+    until(
+        "the first follower has sealed every payment",
+        lambda: len(exported(net, "payments", "published")) == len(load.paid),
+        0.5,
+    )
     net.stop("follower")
     shutil.rmtree(folder / "follower")
 
     def is_whole():
         net.smt("archive", "verify", "own")
-        return net.metric("follower", "smt_archive_missing_epochs") == 0 and net.metric("follower", "smt_first_epoch") == 0
+        return (
+            net.metric("follower", "smt_archive_missing_epochs") == 0
+            and net.metric("follower", "smt_first_epoch") == 0
+        )
 
-    with published(folder / "published") as url, published(folder / "published", is_stalling=True) as stalling:
-        net.start("follower", "--follow", "root", "--archive", "own", "--archive-url", stalling, "--archive-url", url)
+    with (
+        published(folder / "published") as url,
+        published(folder / "published", is_stalling=True) as stalling,
+    ):
+        net.start(
+            "follower",
+            "--follow",
+            "root",
+            "--archive",
+            "own",
+            "--archive-url",
+            stalling,
+            "--archive-url",
+            url,
+        )
         until("the new follower has all epochs", is_whole, 0.5, despite=Failed)
-        check({row["id"] for row in exported(net, "payments", "own")} == load.paid.keys(), "a new follower gets its past from a web server, although another one stalls")
+        check(
+            {row["id"] for row in exported(net, "payments", "own")} == load.paid.keys(),
+            "a new follower gets its past from a web server, although another one stalls",
+        )
         damaged = folder / "own/root/0000/0000000001-0000000256.segment"
         whole = damaged.read_bytes()
         damaged.write_bytes(whole[:-100] + bytes(50) + whole[-50:])
-        report = launcher.attempt(launcher.program(), "archive", "verify", "own", "--set-aside", env=net.env, cwd=folder)
-        check(report.returncode == 1 and damaged.name in report.stdout, "a damaged segment is named")
+        report = launcher.attempt(
+            launcher.program(), "archive", "verify", "own", "--set-aside", env=net.env, cwd=folder
+        )
+        check(
+            report.returncode == 1 and damaged.name in report.stdout, "a damaged segment is named"
+        )
         until("the node fetches it again", is_whole, 0.5, despite=Failed)
         check(damaged.read_bytes() == whole, "and the node fetches it again")
     net.stop()
@@ -394,13 +649,20 @@ def fill_and_mend(folder, options):
 
 
 def check_false_start(net):
-    shutil.copytree(net.folder / "published", net.folder / "liar", ignore=shutil.ignore_patterns("0000"))
-    (net.folder / "liar/root/index.json").write_text('{"start": 1000000, "windows": [], "pieces": [], "checkpoints": []}')
+    shutil.copytree(
+        net.folder / "published", net.folder / "liar", ignore=shutil.ignore_patterns("0000")
+    )
+    (net.folder / "liar/root/index.json").write_text(
+        '{"start": 1000000, "windows": [], "pieces": [], "checkpoints": []}'
+    )
     for source in ("liar", "published"):
         with published(net.folder / source) as url:
             net.smt("archive", "fetch", url, "copy")
     (net.folder / "copy/root/start").write_text("1000000")
-    check("verified epochs 1 to" in net.smt("archive", "verify", "copy"), "a false start hides no epoch, whether a web server or a file names it")
+    check(
+        "verified epochs 1 to" in net.smt("archive", "verify", "copy"),
+        "a false start hides no epoch, whether a web server or a file names it",
+    )
 
 
 def check_other_history(net, old_payments):
@@ -410,22 +672,53 @@ def check_other_history(net, old_payments):
         net.peers[seat] = net.smt("init", "--state", seat).split()[1]
         net.smt("init", "--first-start", "--state", seat)
     for seat in net.seats:
-        net.start(seat, "--retain-epochs", RETAINED, *(["--archive", "published"] if seat == "root-0" else []))
+        net.start(
+            seat,
+            "--retain-epochs",
+            RETAINED,
+            *(["--archive", "published"] if seat == "root-0" else []),
+        )
     net.wait_until_ready()
     load, url = Load(net, "again", 1, 0.1), net.url("root-0")
-    until("the store has pruned an epoch", lambda: net.metric("root-1", "smt_first_epoch") > 20, 0.5)
+    until(
+        "the store has pruned an epoch", lambda: net.metric("root-1", "smt_first_epoch") > 20, 0.5
+    )
     load.stop()
-    check(not any(launcher.call(url, "smt_getTransaction", {"id": id}) for id in list(old_payments)[::10]), "a node answers nothing from the archive of another history")
+    check(
+        not any(
+            launcher.call(url, "smt_getTransaction", {"id": id}) for id in list(old_payments)[::10]
+        ),
+        "a node answers nothing from the archive of another history",
+    )
     rows = streamed(url, "root", net.metric("root-0", "smt_epoch") + 2)["payments"]
     check({row["id"] for row in rows} == load.paid.keys(), "and keeps its own")
     sealed = net.metric("root-0", "smt_archive_last_epoch")
     net.stop("root-0")
     net.start("root-0", "--retain-epochs", 10**6)
-    until("the archive has fallen behind", lambda: net.metric("root-0", "smt_epoch") > sealed + 3 * RETAINED, 0.5)
+    until(
+        "the archive has fallen behind",
+        lambda: net.metric("root-0", "smt_epoch") > sealed + 3 * RETAINED,
+        0.5,
+    )
     net.stop()
-    prune = ["db", "prune", "--state", "root-0", "--genesis", "net/genesis.bin", "--retain-epochs", RETAINED]
-    first, second = (int(re.search(r"from epoch (\d+)", net.smt(*prune, *more))[1]) for more in ([], ["--also-unarchived"]))
-    check(first < sealed + RETAINED < second, "`db prune` keeps the epochs that the archive lacks, unless it is told otherwise")
+    prune = [
+        "db",
+        "prune",
+        "--state",
+        "root-0",
+        "--genesis",
+        "net/genesis.bin",
+        "--retain-epochs",
+        RETAINED,
+    ]
+    first, second = (
+        int(re.search(r"from epoch (\d+)", net.smt(*prune, *more))[1])
+        for more in ([], ["--also-unarchived"])
+    )
+    check(
+        first < sealed + RETAINED < second,
+        "`db prune` keeps the epochs that the archive lacks, unless it is told otherwise",
+    )
 
 
 def measure_size(folder, _):
@@ -436,19 +729,34 @@ def measure_size(folder, _):
     net.wait_until_ready()
 
     def window(first):
-        paths = [folder / f"archive/{shard}/0000/{first:010}-{first + 255:010}.segment" for shard in net.shards]
-        until(f"the window from epoch {first} on is sealed", lambda: all(path.exists() for path in paths), 1, 400)
+        paths = [
+            folder / f"archive/{shard}/0000/{first:010}-{first + 255:010}.segment"
+            for shard in net.shards
+        ]
+        until(
+            f"the window from epoch {first} on is sealed",
+            lambda: all(path.exists() for path in paths),
+            1,
+            400,
+        )
         return sum(path.stat().st_size for path in paths)
 
     idle = window(1) / 3 / 256 * 86_400
     load = Load(net, 0, 1, 0.1, "received")
     busy = window(257)
     load.stop()
-    payments = [row for row in exported(net, "payments", "archive") if 257 <= int(row["epoch"]) <= 512]
+    payments = [
+        row for row in exported(net, "payments", "archive") if 257 <= int(row["epoch"]) <= 512
+    ]
     crossing = sum(net.shard_of(row["payee"]) != row["shard"] for row in payments) / len(payments)
     check(idle <= 30e6, f"an idle shard takes {idle / 1e6:.1f} MB a day")
-    what = f"at {len(payments) / 3 / 256:.0f} a second and shard, of which {crossing:.0%} cross shards"
-    check(busy / len(payments) <= 250, f"a payment takes {busy / len(payments):.0f} bytes in all archives together, {what}")
+    what = (
+        f"at {len(payments) / 3 / 256:.0f} a second and shard, of which {crossing:.0%} cross shards"
+    )
+    check(
+        busy / len(payments) <= 250,
+        f"a payment takes {busy / len(payments):.0f} bytes in all archives together, {what}",
+    )
 
 
 class Distance:
@@ -456,7 +764,11 @@ class Distance:
 
     def __init__(self, port, seconds):
         self._port, self._seconds, loop = port, seconds, asyncio.new_event_loop()
-        self.port = loop.run_until_complete(asyncio.start_server(self._serve, HOST, 0)).sockets[0].getsockname()[1]
+        self.port = (
+            loop.run_until_complete(asyncio.start_server(self._serve, HOST, 0))
+            .sockets[0]
+            .getsockname()[1]
+        )
         threading.Thread(target=loop.run_forever, daemon=True).start()
 
     async def _serve(self, reader, writer):
@@ -486,7 +798,14 @@ def follow_from_afar(folder, options):
     for seat in net.seats:
         # Nobody listens at the announced address. With the true one, the follower would bypass the proxies.
         net.start(seat, "--announce", f"/ip4/{HOST}/tcp/1")
-    net.start("follower", "--follow", "root", ports={seat: Distance(net.ports[seat][1], options.delay_ms / 1000).port for seat in net.seats})
+    net.start(
+        "follower",
+        "--follow",
+        "root",
+        ports={
+            seat: Distance(net.ports[seat][1], options.delay_ms / 1000).port for seat in net.seats
+        },
+    )
     net.wait_until_ready()
     time.sleep(12)
     fetches = (folder / "follower.log").read_text().count("fetched the state")
@@ -495,34 +814,71 @@ def follow_from_afar(folder, options):
     while time.monotonic() - began < options.seconds:
         lags.append(net.metric(net.seats[0], "smt_epoch") - net.metric("follower", "smt_epoch"))
         asked = time.monotonic()
-        refusals += not launcher.call(net.url("follower"), "smt_getAccountHistory", {"address": random.choice(load.payees), "limit": 10})
+        refusals += not launcher.call(
+            net.url("follower"),
+            "smt_getAccountHistory",
+            {"address": random.choice(load.payees), "limit": 10},
+        )
         answers.append(time.monotonic() - asked)
         time.sleep(0.3)
     rate = len(load.paid) / (time.monotonic() - began)
     load.stop()
-    check(rate >= 0.97 * options.rate, f"the shard has made {rate:.0f} payments a second, {options.delay_ms} ms from the follower in each direction")
-    check(max(lags) <= 4, f"the follower was {statistics.mean(lags):.1f} epochs behind on average, and {max(lags):.0f} at most")
-    check((folder / "follower.log").read_text().count("fetched the state") == fetches, "it has executed every cut")
-    check(refusals == 0, f"it has answered all {len(answers)} queries, half of them within {statistics.median(answers) * 1000:.0f} ms")
+    check(
+        rate >= 0.97 * options.rate,
+        f"the shard has made {rate:.0f} payments a second, {options.delay_ms} ms from the follower in each direction",
+    )
+    check(
+        max(lags) <= 4,
+        f"the follower was {statistics.mean(lags):.1f} epochs behind on average, and {max(lags):.0f} at most",
+    )
+    check(
+        (folder / "follower.log").read_text().count("fetched the state") == fetches,
+        "it has executed every cut",
+    )
+    check(
+        refusals == 0,
+        f"it has answered all {len(answers)} queries, half of them within {statistics.median(answers) * 1000:.0f} ms",
+    )
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter, usage=argparse.SUPPRESS)
-    parser.add_argument("--payments", type=int, default=100_000, help="payments and operations under faults")
-    parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="draws payments and the order of faults")
-    parser.add_argument("--size", action="store_true", help="measure the size; it takes nine minutes")
+    parser = argparse.ArgumentParser(
+        description=__doc__,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+        usage=argparse.SUPPRESS,
+    )
+    parser.add_argument(
+        "--payments", type=int, default=100_000, help="payments and operations under faults"
+    )
+    parser.add_argument(
+        "--seed",
+        type=int,
+        default=random.randrange(10**6),
+        help="draws payments and the order of faults",
+    )
+    parser.add_argument(
+        "--size", action="store_true", help="measure the size; it takes nine minutes"
+    )
     parser.add_argument("--far", action="store_true", help="test the distant follower")
     parser.add_argument("--rate", type=int, default=3000, help="its shard's payments a second")
     parser.add_argument("--delay-ms", type=int, default=150, help="its delay in each direction")
     parser.add_argument("--seconds", type=int, default=90, help="how long it has to keep up")
     options = parser.parse_args()
     launcher.exit_on_signals()
-    for test in [follow_from_afar] if options.far else [measure_size] if options.size else [outlast_faults, fill_and_mend]:
+    for test in (
+        [follow_from_afar]
+        if options.far
+        else [measure_size]
+        if options.size
+        else [outlast_faults, fill_and_mend]
+    ):
         folder = Path(tempfile.mkdtemp(prefix="smt-archive-"))
         try:
             test(folder, options)
         except (AssertionError, RuntimeError):
-            print(f"test {test.__name__} ... FAILED; the logs are in {folder}; replay: scripts/test archive {' '.join(sys.argv[1:])} --seed {options.seed}")
+            print(
+                f"test {test.__name__} ... FAILED; the logs are in {folder}; replay: scripts/test archive {' '.join(sys.argv[1:])} --seed {options.seed}"
+            )
             raise
         shutil.rmtree(folder, ignore_errors=True)
         print(f"test {test.__name__} ... ok")

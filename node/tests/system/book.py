@@ -22,7 +22,16 @@ import tempfile
 import time
 from pathlib import Path
 
-from .launcher import ROOT, Failed, Process, environment, exit_on_signals, program, reserve_ports, until
+from .launcher import (
+    ROOT,
+    Failed,
+    Process,
+    environment,
+    exit_on_signals,
+    program,
+    reserve_ports,
+    until,
+)
 
 RELEASE = "smt-node-" + re.search(r'^version = "(.*)"', (ROOT / "Cargo.toml").read_text(), re.M)[1]
 SECONDS_MAX = 600  # For one command, which may have to wait for the first proof.
@@ -41,7 +50,9 @@ def blocks(page):
 
 
 def compare(command, expected, found):
-    parts = re.split(r"^…\n *|…", expected.strip(), flags=re.M)  # A line with … alone may stand for no line at all.
+    parts = re.split(
+        r"^…\n *|…", expected.strip(), flags=re.M
+    )  # A line with … alone may stand for no line at all.
     if not re.fullmatch(".*".join(map(re.escape, parts)), found.strip(), re.S):
         raise Failed(f"$ {command}\n{found.strip()}\n-- instead of --\n{expected.strip()}")
 
@@ -63,10 +74,21 @@ class Terminal:
         self.web_port = str(reserve_ports(1)[0])
         install(node, folder / RELEASE)
         (folder / "rust-toolchain.toml").symlink_to(ROOT / "rust-toolchain.toml")
-        env = environment(SMT_RPC_PORT=0, SMT_LOG="error", XDG_DATA_HOME=folder, TMPDIR=folder, RUST_BACKTRACE=0)
+        env = environment(
+            SMT_RPC_PORT=0, SMT_LOG="error", XDG_DATA_HOME=folder, TMPDIR=folder, RUST_BACKTRACE=0
+        )
         # Shared with the test of the guide, so that the SDK's libraries, which the workspace's build has fetched, are compiled once.
         env.update(CARGO_TARGET_DIR=str(node.parent.parent / "guide"), CARGO_NET_OFFLINE="true")
-        self.bash = Process("bash", "-o", "pipefail", ending=signal.SIGTERM, cwd=folder, env=env, stdin=subprocess.PIPE, start_new_session=True)
+        self.bash = Process(
+            "bash",
+            "-o",
+            "pipefail",
+            ending=signal.SIGTERM,
+            cwd=folder,
+            env=env,
+            stdin=subprocess.PIPE,
+            start_new_session=True,
+        )
         # If this test is killed, only bash gets a signal.
         print("trap 'kill -KILL 0' EXIT", file=self.bash.stdin, flush=True)
 
@@ -84,14 +106,20 @@ class Terminal:
 
     def with_real_ports(self, text):
         ports = self.ports | {WEB_PORT: self.web_port}
-        return re.sub(r"(?:(?<=127\.0\.0\.1:)|(?<=http\.server ))\d+", lambda port: ports.get(port[0], port[0]), text)
+        return re.sub(
+            r"(?:(?<=127\.0\.0\.1:)|(?<=http\.server ))\d+",
+            lambda port: ports.get(port[0], port[0]),
+            text,
+        )
 
     def execute(self, command, is_server=False):
         """Returns exit code and output. A server keeps running, and has no exit code once it has printed how to stop it."""
         self.count += 1
         output, code = self.write(f".{self.count}.out", ""), self.write(f".{self.count}.code", "")
         script = f"{{ {command}\n}} </dev/null >{output.name} 2>&1; echo $? >{code.name}"
-        print(f"({script}) 2>/dev/null &" if is_server else script, file=self.bash.stdin, flush=True)
+        print(
+            f"({script}) 2>/dev/null &" if is_server else script, file=self.bash.stdin, flush=True
+        )
 
         def is_over():
             return code.read_text() or (is_server and "Ctrl-C" in output.read_text())
@@ -103,14 +131,21 @@ class Terminal:
         return int(code.read_text()) if code.read_text() else None, output.read_text()
 
     def run(self, command, expected=""):
-        if reason := next((reason for start, reason in NOT_RUN.items() if command.startswith(start)), None):
+        if reason := next(
+            (reason for start, reason in NOT_RUN.items() if command.startswith(start)), None
+        ):
             print(f"  not run: {command} ({reason})")
             return
-        is_network, is_page = command.startswith("smt-node dev"), command.startswith("smt-node object dev")
+        is_network, is_page = (
+            command.startswith("smt-node dev"),
+            command.startswith("smt-node object dev"),
+        )
         is_server, real = is_network or is_page, self.with_real_ports(command)
         if is_network:
             self.execute("wait")  # For a network that has been killed.
-        code, found = self.execute(f"(echo $BASHPID >.page; exec {real})" if is_page else real, is_server)
+        code, found = self.execute(
+            f"(echo $BASHPID >.page; exec {real})" if is_page else real, is_server
+        )
         is_right = code is None if is_server else (code != 0) == expected.startswith("error:")
         if not is_right:
             raise Failed(f"$ {command}\n{found.strip()}\n-- ended with exit code {code}")
@@ -127,7 +162,9 @@ class Terminal:
 
 
 def check_excerpt(path, excerpt):
-    source, wanted = (" ".join(text.split()) for text in ((ROOT / "sdk/examples" / path).read_text(), excerpt))
+    source, wanted = (
+        " ".join(text.split()) for text in ((ROOT / "sdk/examples" / path).read_text(), excerpt)
+    )
     if not re.search(".*".join(map(re.escape, wanted.split("…"))), source):
         raise Failed(f"{path} does not contain:\n{excerpt}")
 
@@ -164,10 +201,19 @@ def run_showcase(terminal, code):
         raise Failed("README's program is not that of `smt-node object new`")
     terminal.write("counter/src/lib.rs", code["rust"])
     terminal.run("smt-node object build counter", "…")
-    terminal.run("export ADDRESS=$(smt-node object publish counter --json | grep -o 'smtdev1[a-z0-9]*')", "Signing …")
+    terminal.run(
+        "export ADDRESS=$(smt-node object publish counter --json | grep -o 'smtdev1[a-z0-9]*')",
+        "Signing …",
+    )
     terminal.run("smt-node object client $ADDRESS --language python --out client", "…")
-    terminal.write("client/main.py", "import os\naddress = os.environ['ADDRESS']\n" + terminal.with_real_ports(code["python"]))
-    terminal.run('"${CLIENT_PYTHON:-python3}" client/main.py', "\n".join(re.findall(r"# prints (.*)", code["python"])))
+    terminal.write(
+        "client/main.py",
+        "import os\naddress = os.environ['ADDRESS']\n" + terminal.with_real_ports(code["python"]),
+    )
+    terminal.run(
+        '"${CLIENT_PYTHON:-python3}" client/main.py',
+        "\n".join(re.findall(r"# prints (.*)", code["python"])),
+    )
 
 
 def main():
@@ -175,9 +221,19 @@ def main():
         print(__doc__)
         return 0
     exit_on_signals()
-    book = [ROOT / "README.md", *sorted(ROOT.glob("docs/start/*.md")), *sorted(ROOT.glob("docs/apps/*.md"))]
-    book += [ROOT / "docs/build/assets.md", ROOT / "docs/build/gas.md", ROOT / "docs/operate/archive.md"]
-    pages = [Path(name) for name in sys.argv[1:]] or [page for page in book if page.name != "first-proof.md"]
+    book = [
+        ROOT / "README.md",
+        *sorted(ROOT.glob("docs/start/*.md")),
+        *sorted(ROOT.glob("docs/apps/*.md")),
+    ]
+    book += [
+        ROOT / "docs/build/assets.md",
+        ROOT / "docs/build/gas.md",
+        ROOT / "docs/operate/archive.md",
+    ]
+    pages = [Path(name) for name in sys.argv[1:]] or [
+        page for page in book if page.name != "first-proof.md"
+    ]
     failed = 0
     for page in pages:
         started, verdict = time.monotonic(), "ok"
@@ -191,7 +247,9 @@ def main():
             finally:
                 terminal.close()
         print(f"test {page.name} ... {verdict} ({time.monotonic() - started:.0f} s)", flush=True)
-    print(f"test result: {'FAILED' if failed else 'ok'}. {len(pages) - failed} passed; {failed} failed;")
+    print(
+        f"test result: {'FAILED' if failed else 'ok'}. {len(pages) - failed} passed; {failed} failed;"
+    )
     return 1 if failed else 0
 
 

@@ -52,7 +52,14 @@ def smt(*args, fails=False):
 
 def first_phase(folder):
     snarkjs("powersoftau", "new", "bn128", 6, folder / "0.ptau")
-    snarkjs("powersoftau", "contribute", folder / "0.ptau", folder / "1.ptau", "--name=first", "-e=not a secret")
+    snarkjs(
+        "powersoftau",
+        "contribute",
+        folder / "0.ptau",
+        folder / "1.ptau",
+        "--name=first",
+        "-e=not a secret",
+    )
     snarkjs("powersoftau", "beacon", folder / "1.ptau", folder / "2.ptau", "0102030405060708", 10)
     snarkjs("powersoftau", "prepare", "phase2", folder / "2.ptau", folder / "phase1.ptau")
     return folder / "phase1.ptau"
@@ -61,7 +68,16 @@ def first_phase(folder):
 def quick_first_phase(folder, power):
     """A first phase from known secrets, because snarkjs is too slow to prepare a large one."""
     say(f"making a first phase for 2^{power} rows")
-    subprocess.run(["node", Path(__file__).with_name("first_phase.mjs"), TARGET / "ceremony", str(power), folder / "phase1.ptau"], check=True)
+    subprocess.run(
+        [
+            "node",
+            Path(__file__).with_name("first_phase.mjs"),
+            TARGET / "ceremony",
+            str(power),
+            folder / "phase1.ptau",
+        ],
+        check=True,
+    )
     return folder / "phase1.ptau"
 
 
@@ -71,9 +87,18 @@ def squares(file, rows):
     form = lambda factor, wire: number(1, 4) + number(wire, 4) + number(factor, 32)
     content = b"".join(form(1, row) + form(1, row) + form(1, row + 1) for row in range(1, rows + 1))
     wires = rows + 2
-    header = number(32, 4) + number(FIELD, 32) + b"".join(number(count, 4) for count in (wires, 0, 1, 0)) + number(wires, 8) + number(rows, 4)
+    header = (
+        number(32, 4)
+        + number(FIELD, 32)
+        + b"".join(number(count, 4) for count in (wires, 0, 1, 0))
+        + number(wires, 8)
+        + number(rows, 4)
+    )
     labels = b"".join(number(wire, 8) for wire in range(wires))
-    sections = b"".join(number(kind, 4) + number(len(part), 8) + part for kind, part in ((1, header), (2, content), (3, labels)))
+    sections = b"".join(
+        number(kind, 4) + number(len(part), 8) + part
+        for kind, part in ((1, header), (2, content), (3, labels))
+    )
     file.write_bytes(b"r1cs" + number(1, 4) + number(3, 4) + sections)
 
 
@@ -96,15 +121,32 @@ def proves(folder, key):
     """snarkjs makes a proof under this key, and verifies it."""
     numbers = {"sent": [3, 15, 0, 1, 8, 7], "received": [0, 8, 3, 7, 15, 1]}
     (folder / "input.json").write_text(json.dumps(numbers))
-    snarkjs("wtns", "calculate", VECTORS / "triangle-4.wasm", folder / "input.json", folder / "witness.wtns")
-    snarkjs("groth16", "prove", key, folder / "witness.wtns", folder / "proof.json", folder / "public.json")
+    snarkjs(
+        "wtns",
+        "calculate",
+        VECTORS / "triangle-4.wasm",
+        folder / "input.json",
+        folder / "witness.wtns",
+    )
+    snarkjs(
+        "groth16",
+        "prove",
+        key,
+        folder / "witness.wtns",
+        folder / "proof.json",
+        folder / "public.json",
+    )
     snarkjs("zkey", "export", "verificationkey", key, folder / "key.json")
     snarkjs("groth16", "verify", folder / "key.json", folder / "public.json", folder / "proof.json")
 
 
 def run(folder, line):
     """Runs smt-node in this folder; what it printed. The folder has the wallet and its passphrase."""
-    return launcher.smt(*line.split(), cwd=folder, env=launcher.environment(SMT_WALLET_DIR="wallet", SMT_PASSPHRASE_FILE="pass"))
+    return launcher.smt(
+        *line.split(),
+        cwd=folder,
+        env=launcher.environment(SMT_WALLET_DIR="wallet", SMT_PASSPHRASE_FILE="pass"),
+    )
 
 
 def new_wallet(folder):
@@ -112,7 +154,9 @@ def new_wallet(folder):
     folder.mkdir()
     (folder / "pass").touch(0o600)
     (folder / "pass").write_text("not a secret")
-    return json.loads(run(folder, "wallet --json new --name own --kind value --phrase-out phrase"))["address"]
+    return json.loads(run(folder, "wallet --json new --name own --kind value --phrase-out phrase"))[
+        "address"
+    ]
 
 
 @contextlib.contextmanager
@@ -134,12 +178,16 @@ def network_of_value(folder, owner, key):
         fee_accounts = ["{owner}"]
         accounts = {{ {owner} = {10**15} }}
     """)
-    genesis = re.search("genesis +([0-9a-f]{64})", run(folder, "genesis build net.toml --out net"))[1]
+    genesis = re.search("genesis +([0-9a-f]{64})", run(folder, "genesis build net.toml --out net"))[
+        1
+    ]
     with contextlib.ExitStack() as replicas:
         for keys in (folder / "keys").glob("*.key"):
             run(folder, f"init --first-start --state {keys.stem}")
             line = f"run --genesis net/genesis.bin --address-book net/network.toml --keys keys/{keys.name} --state {keys.stem} --log warn"
-            replicas.enter_context(launcher.start(*line.split(), cwd=folder, stdout=subprocess.DEVNULL))
+            replicas.enter_context(
+                launcher.start(*line.split(), cwd=folder, stdout=subprocess.DEVNULL)
+            )
         launcher.wait_until_ready(url)
         yield url, genesis
 
@@ -149,7 +197,11 @@ def pool_key(folder):
     circuit, phase1 = folder / "transfer-16.r1cs", quick_first_phase(folder, 14)
     smt("circuit", circuit, "--circuits", VECTORS, "--name", "transfer-16")
     say("holding the pool's ceremony")
-    return Path(smt("import", hold(folder, circuit, phase1), "--circuits", folder, "--name", "transfer-16")["proving_key"]).name
+    return Path(
+        smt("import", hold(folder, circuit, phase1), "--circuits", folder, "--name", "transfer-16")[
+            "proving_key"
+        ]
+    ).name
 
 
 def pays_in_private(folder, key):
@@ -175,13 +227,19 @@ def write(folder):
     shutil.copy(first_phase(folder), vectors / "phase1.ptau")
     circuit, phase1 = VECTORS / "triangle-4.r1cs", vectors / "phase1.ptau"
     snarkjs("groth16", "setup", circuit, phase1, folder / "0.zkey")
-    snarkjs("zkey", "contribute", folder / "0.zkey", folder / "1.zkey", "--name=Ada", "-e=not a secret")
+    snarkjs(
+        "zkey", "contribute", folder / "0.zkey", folder / "1.zkey", "--name=Ada", "-e=not a secret"
+    )
     snarkjs("zkey", "beacon", folder / "1.zkey", vectors / "triangle-4.zkey", "00ff10", 10)
     say(snarkjs("zkey", "verify", circuit, phase1, vectors / "triangle-4.zkey"))
 
 
 def main():
-    parser = argparse.ArgumentParser(prog="scripts/test ceremony", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(
+        prog="scripts/test ceremony",
+        description=__doc__,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
     parser.add_argument("--large", action="store_true")
     parser.add_argument("--pool", action="store_true")
     parser.add_argument("--write", action="store_true")
@@ -190,7 +248,16 @@ def main():
     if not shutil.which("npm"):
         sys.exit("no npm to fetch snarkjs with")
     if not (TARGET / "ceremony/node_modules/.bin/snarkjs").exists():
-        command = ["npm", "install", "--prefix", TARGET / "ceremony", "--no-audit", "--no-fund", "--ignore-scripts", SNARKJS]
+        command = [
+            "npm",
+            "install",
+            "--prefix",
+            TARGET / "ceremony",
+            "--no-audit",
+            "--no-fund",
+            "--ignore-scripts",
+            SNARKJS,
+        ]
         subprocess.run(command, check=True, stdout=sys.stderr)
     folder = Path(tempfile.mkdtemp(prefix="smt-ceremony-"))
     try:
@@ -207,7 +274,9 @@ def main():
         say("snarkjs proves under that key, and under an exported development key")
 
         # Its number of contributions stands behind the circuit's hash, the last section's first 64 bytes.
-        circuit_hash = bytes.fromhex(smt("verify-setup", key, "--circuit", circuit, "--ptau", phase1)["circuit"])
+        circuit_hash = bytes.fromhex(
+            smt("verify-setup", key, "--circuit", circuit, "--ptau", phase1)["circuit"]
+        )
         cut = bytearray(key.read_bytes())
         cut[cut.index(circuit_hash) + 64] -= 1
         (folder / "cut.zkey").write_bytes(cut)

@@ -1,6 +1,6 @@
 """Podman with a store of its own, and images that need no registry, for deployments.py and release_check.py.
 
-  python3 -m system.containers WORK PREFIX VERSION COMMIT FILE    saves the image of an unpacked archive, for scripts/release
+python3 -m system.containers WORK PREFIX VERSION COMMIT FILE    saves the image of an unpacked archive, for scripts/release
 """
 
 import os
@@ -47,7 +47,9 @@ def only(folder, pattern):
 def set_up_podman(work, debian=DEBIAN):
     """Installs Podman if need be, removes the containers of an earlier run, and makes BASE a bare system of this release of Debian."""
     check(os.geteuid() == 0, "this needs root")
-    installed = subprocess.run(["bash", "-c", f"source scripts/lib/common.sh; need_tools {TOOLS}"], cwd=ROOT)
+    installed = subprocess.run(
+        ["bash", "-c", f"source scripts/lib/common.sh; need_tools {TOOLS}"], cwd=ROOT
+    )
     check(installed.returncode == 0, "Podman could not be installed")
     work.mkdir(parents=True, exist_ok=True)
     configure_podman(work)
@@ -55,14 +57,22 @@ def set_up_podman(work, debian=DEBIAN):
     if not has_image(image := f"localhost/debian:{debian}"):
         say("making a base image with mmdebstrap, once")
         # It copies these two files from this machine.
-        run("mmdebstrap", "--variant=apt", '--customize-hook=rm -f "$1/etc/hostname" "$1/etc/resolv.conf"', debian, work / "base.tar")
+        run(
+            "mmdebstrap",
+            "--variant=apt",
+            '--customize-hook=rm -f "$1/etc/hostname" "$1/etc/resolv.conf"',
+            debian,
+            work / "base.tar",
+        )
         run("podman", "import", work / "base.tar", image)
         (work / "base.tar").unlink()
     run("podman", "tag", image, BASE)
 
 
 def configure_podman(work):
-    (work / "storage.conf").write_text(f'[storage]\ndriver = "overlay"\ngraphroot = "{work}/images"\nrunroot = "{work}/running"\n')
+    (work / "storage.conf").write_text(
+        f'[storage]\ndriver = "overlay"\ngraphroot = "{work}/images"\nrunroot = "{work}/running"\n'
+    )
     (work / "containers.conf").write_text(
         # Podman's default limits are above what a sandbox may grant.
         '[containers]\ndefault_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\nlog_driver = "k8s-file"\n'
@@ -70,7 +80,9 @@ def configure_podman(work):
         f'[network]\nnetwork_backend = "netavark"\nnetwork_config_dir = "{work}/networks"\n'
         f'default_subnet_pools = [{{base = "{SUBNETS}", size = 24}}]\n'
     )
-    os.environ.update(CONTAINERS_CONF=f"{work}/containers.conf", CONTAINERS_STORAGE_CONF=f"{work}/storage.conf")
+    os.environ.update(
+        CONTAINERS_CONF=f"{work}/containers.conf", CONTAINERS_STORAGE_CONF=f"{work}/storage.conf"
+    )
 
 
 def clear_podman():
@@ -88,7 +100,20 @@ def has_image(name):
 
 def build(name, *arguments, **options):
     say(f"building {name}")
-    run("podman", "build", "--format", "docker", "--network", "host", "--pull-never", "--layers", "-t", name, *arguments, **options)
+    run(
+        "podman",
+        "build",
+        "--format",
+        "docker",
+        "--network",
+        "host",
+        "--pull-never",
+        "--layers",
+        "-t",
+        name,
+        *arguments,
+        **options,
+    )
 
 
 def build_image(prefix, name, *arguments):
@@ -115,7 +140,13 @@ def save_image(work, prefix, version, commit, file):
     # The full form of the name `smt-node`. Podman would make that `localhost/smt-node`, which Docker does not find by the short name.
     names = [f"docker.io/library/smt-node:{tag}" for tag in (version, "latest")]
     labels = {"version": version, "revision": commit, "licenses": "MIT OR Apache-2.0"}
-    build_image(prefix, names[0], "-t", names[1], *(f"--label=org.opencontainers.image.{key}={value}" for key, value in labels.items()))
+    build_image(
+        prefix,
+        names[0],
+        "-t",
+        names[1],
+        *(f"--label=org.opencontainers.image.{key}={value}" for key, value in labels.items()),
+    )
     Path(file).unlink(missing_ok=True)
     run("podman", "save", "--output", file, *names)
     # Whatever tries the image has to load it from the file.

@@ -47,9 +47,34 @@ import tomllib
 from pathlib import Path
 
 from .containers import (
-    DEPLOY, PATIENCE, SUBNETS, build_image, build_stand_in, check, clear_podman, load_image, only, say, set_up_podman, until,
+    DEPLOY,
+    PATIENCE,
+    SUBNETS,
+    build_image,
+    build_stand_in,
+    check,
+    clear_podman,
+    load_image,
+    only,
+    say,
+    set_up_podman,
+    until,
 )
-from .launcher import HOST, ROOT, Failed, Process, attempt, environment, exit_on_signals, metrics, reply, request, reserve_ports, run, smt
+from .launcher import (
+    HOST,
+    ROOT,
+    Failed,
+    Process,
+    attempt,
+    environment,
+    exit_on_signals,
+    metrics,
+    reply,
+    request,
+    reserve_ports,
+    run,
+    smt,
+)
 
 IMAGE = "localhost/smt-node:trial"
 
@@ -65,7 +90,9 @@ def inspect(container, field):
 
 
 def ip_of(container):
-    addresses = inspect(container, "{{range .NetworkSettings.Networks}}{{.IPAddress}} {{end}}").split()
+    addresses = inspect(
+        container, "{{range .NetworkSettings.Networks}}{{.IPAddress}} {{end}}"
+    ).split()
     check(addresses, f"{container} has no address")
     return addresses[0]
 
@@ -98,7 +125,10 @@ class Payer(threading.Thread):
 
     def pays(self, when):
         goal = self.count + 5
-        until(f"payments become final {when}", lambda: self.count >= goal or check(not self.error, self.error))
+        until(
+            f"payments become final {when}",
+            lambda: self.count >= goal or check(not self.error, self.error),
+        )
         say(f"payments become final {when}: {self.count} so far")
 
 
@@ -115,8 +145,16 @@ class Deployment:
         """Founds a network in which the operator ada has all seats, and the payer has money."""
         flags = [word for address in addresses for word in ("--address", address)]
         smt("genesis", "operator", "ada", *flags, "--out", self.folder)
-        head = ['name = "trial"', 'kind = "test"', f"shards = {shards}", "replicas = 3", 'operators = ["ada.operator"]']
-        (self.folder / "trial.toml").write_text("\n".join([*head, *lines, "[accounts]", f"{self.payer} = 1_000_000_000_000", ""]))
+        head = [
+            'name = "trial"',
+            'kind = "test"',
+            f"shards = {shards}",
+            "replicas = 3",
+            'operators = ["ada.operator"]',
+        ]
+        (self.folder / "trial.toml").write_text(
+            "\n".join([*head, *lines, "[accounts]", f"{self.payer} = 1_000_000_000_000", ""])
+        )
         smt("genesis", "build", self.folder / "trial.toml", "--out", self.folder / "net")
         self.read_book((self.folder / "net/network.toml").read_text())
 
@@ -140,7 +178,18 @@ class Deployment:
 
     def pay(self, amount, *flags):
         key = self.folder / "payer.key"
-        self.wallet("send", "--key-file", key, "--to", self.payee, "--amount", amount, "--genesis-hash", self.hash, *flags)
+        self.wallet(
+            "send",
+            "--key-file",
+            key,
+            "--to",
+            self.payee,
+            "--amount",
+            amount,
+            "--genesis-hash",
+            self.hash,
+            *flags,
+        )
 
     def balance(self, address):
         return int(re.search(r'"balance": ?"?(\d+)', self.wallet("--json", "balance", address))[1])
@@ -200,7 +249,10 @@ class Deployment:
         payer.join()
         check(not payer.error, f"the last payment has failed: {payer.error}")
         paid = payer.count * (payer.count + 1) // 2
-        until(f"the payee has {paid}", lambda: check((has := self.balance(self.payee)) == paid, f"it has {has}") or True)
+        until(
+            f"the payee has {paid}",
+            lambda: check((has := self.balance(self.payee)) == paid, f"it has {has}") or True,
+        )
         say(f"the payee has exactly the {paid} of {payer.count} payments")
 
     def save_logs(self):
@@ -235,17 +287,55 @@ class Image(Containers):
         self.found(1, [f"ada-{number}:9400" for number in (1, 2, 3)])
         run("podman", "network", "create", "trial")
         for name in self.replicas:
-            run("podman", "run", "--rm", "--network", "trial", "--volume", f"{name}:/state", IMAGE, "init", "--first-start", "--state", "/state")
+            run(
+                "podman",
+                "run",
+                "--rm",
+                "--network",
+                "trial",
+                "--volume",
+                f"{name}:/state",
+                IMAGE,
+                "init",
+                "--first-start",
+                "--state",
+                "/state",
+            )
         self.create()
 
     def create(self):
         for name in self.replicas:
             key = self.folder / f"keys/{name}.key"
             os.chown(key, 900, 900)
-            public = [f"--volume={self.folder}/net/{file}:/net/{file}:ro" for file in ("genesis.bin", "network.toml")]
-            run("podman", "run", "--detach", "--name", name, "--restart", "unless-stopped", "--network", "trial", "--read-only",
-                *public, "--volume", f"{key}:/replica.key:ro", "--volume", f"{name}:/state", IMAGE,
-                "run", "--genesis", "/net/genesis.bin", "--address-book", "/net/network.toml", "--keys", "/replica.key")
+            public = [
+                f"--volume={self.folder}/net/{file}:/net/{file}:ro"
+                for file in ("genesis.bin", "network.toml")
+            ]
+            run(
+                "podman",
+                "run",
+                "--detach",
+                "--name",
+                name,
+                "--restart",
+                "unless-stopped",
+                "--network",
+                "trial",
+                "--read-only",
+                *public,
+                "--volume",
+                f"{key}:/replica.key:ro",
+                "--volume",
+                f"{name}:/state",
+                IMAGE,
+                "run",
+                "--genesis",
+                "/net/genesis.bin",
+                "--address-book",
+                "/net/network.toml",
+                "--keys",
+                "/replica.key",
+            )
 
     def inspect_more(self):
         run("podman", "healthcheck", "run", self.replicas[0])
@@ -262,7 +352,15 @@ class Compose(Containers):
         return f"smt-{name}"
 
     def compose(self, *words):
-        return run("docker-compose", "-f", DEPLOY / "compose.yml", "-f", DEPLOY / "compose.tls.yml", *words, env=self.variables)
+        return run(
+            "docker-compose",
+            "-f",
+            DEPLOY / "compose.yml",
+            "-f",
+            DEPLOY / "compose.tls.yml",
+            *words,
+            env=self.variables,
+        )
 
     def start(self):
         caddy = 'ENV XDG_DATA_HOME=/data\nCMD ["caddy", "run", "--config", "/etc/caddy/Caddyfile", "--adapter", "caddyfile"]'
@@ -273,12 +371,29 @@ class Compose(Containers):
         until("Podman serves Docker's interface", engine.exists)
         self.ports = dict(zip(("PORT", "HTTP_PORT", "HTTPS_PORT"), reserve_ports(3)))
         images = {"IMAGE": IMAGE, "PROXY_IMAGE": "localhost/caddy"}
-        self.variables = environment(**self.ports, **images, DOMAIN="localhost", DOCKER_HOST=f"unix://{engine}")
+        self.variables = environment(
+            **self.ports, **images, DOMAIN="localhost", DOCKER_HOST=f"unix://{engine}"
+        )
         for number in range(1, 10):
-            self.compose("run", "--rm", "--no-deps", "-T", f"replica-{number}", "smt-node init --first-start --state /state/node")
+            self.compose(
+                "run",
+                "--rm",
+                "--no-deps",
+                "-T",
+                f"replica-{number}",
+                "smt-node init --first-start --state /state/node",
+            )
         self.compose("up", "--detach")
-        self.read_book(until("the network is founded", lambda: self.read("faucet-1", "/net/founded", "/net/network.toml")))
-        authority = until("Caddy has a certificate", lambda: self.read("proxy-1", "/data/caddy/pki/authorities/local/root.crt"))
+        self.read_book(
+            until(
+                "the network is founded",
+                lambda: self.read("faucet-1", "/net/founded", "/net/network.toml"),
+            )
+        )
+        authority = until(
+            "Caddy has a certificate",
+            lambda: self.read("proxy-1", "/data/caddy/pki/authorities/local/root.crt"),
+        )
         (self.folder / "authority.crt").write_text(authority)
         self.environment["SSL_CERT_FILE"] = str(self.folder / "authority.crt")
 
@@ -288,24 +403,56 @@ class Compose(Containers):
     def through_proxy(self, send, *arguments):
         """`send` is `request` or `reply`."""
         tls = ssl.create_default_context(cafile=self.folder / "authority.crt")
-        return send(f"https://localhost:{self.ports['HTTPS_PORT']}", *arguments, seconds=10, tls=tls)
+        return send(
+            f"https://localhost:{self.ports['HTTPS_PORT']}", *arguments, seconds=10, tls=tls
+        )
 
     def url(self):
-        until("the faucet is ready behind the proxy", lambda: self.through_proxy(request, "/readyz")[0] == 200)
+        until(
+            "the faucet is ready behind the proxy",
+            lambda: self.through_proxy(request, "/readyz")[0] == 200,
+        )
         return f"https://localhost:{self.ports['HTTPS_PORT']}"
 
     def inspect_more(self):
         for name in self.replicas:
-            keys = run("podman", "exec", self.container(name), "find", "/net", "/state", "-name", "*.key", "!", "-name", "identity.key")
+            keys = run(
+                "podman",
+                "exec",
+                self.container(name),
+                "find",
+                "/net",
+                "/state",
+                "-name",
+                "*.key",
+                "!",
+                "-name",
+                "identity.key",
+            )
             check(keys == f"/state/operator/keys/{name}.key", f"{name} can read {keys}")
         say("each replica has only its own key")
         direct = f"http://{HOST}:{self.ports['PORT']}"
         token = tomllib.loads(self.read("faucet-1", "/state/node/admin.toml"))["token"]
         admin = ("admin_setLogLevel", {"filter": "warn"}, {"Authorization": f"Bearer {token}"})
-        check("result" in reply(direct, *admin) and "error" in self.through_proxy(reply, *admin), "the proxy passes the admin token on")
-        check((request(direct, "/metrics")[0], self.through_proxy(request, "/metrics")[0]) == (200, 404), "the proxy serves the metrics")
-        upgrade = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "A" * 22 + "=="}
-        check(self.through_proxy(request, "/", None, upgrade)[0] == 101, "the proxy opens no WebSocket")
+        check(
+            "result" in reply(direct, *admin) and "error" in self.through_proxy(reply, *admin),
+            "the proxy passes the admin token on",
+        )
+        check(
+            (request(direct, "/metrics")[0], self.through_proxy(request, "/metrics")[0])
+            == (200, 404),
+            "the proxy serves the metrics",
+        )
+        upgrade = {
+            "Connection": "Upgrade",
+            "Upgrade": "websocket",
+            "Sec-WebSocket-Version": "13",
+            "Sec-WebSocket-Key": "A" * 22 + "==",
+        }
+        check(
+            self.through_proxy(request, "/", None, upgrade)[0] == 101,
+            "the proxy opens no WebSocket",
+        )
         say("the proxy passes WebSockets on, but neither the admin token nor the metrics")
         self.draw_from_faucet(self.payer)
 
@@ -330,13 +477,32 @@ class Systemd(Deployment):
             """)
 
     def start(self):
-        build_stand_in("localhost/systemd", "systemd dbus libstdc++6", 'STOPSIGNAL SIGRTMIN+3\nCMD ["/lib/systemd/systemd"]')
+        build_stand_in(
+            "localhost/systemd",
+            "systemd dbus libstdc++6",
+            'STOPSIGNAL SIGRTMIN+3\nCMD ["/lib/systemd/systemd"]',
+        )
         self.found(1, [f"machine:{port}" for port in (9400, 9402, 9404)])
         run("podman", "network", "create", "trial")
         given = {self.folder: "/given", self.work / "program": "/program", DEPLOY: "/deploy"}
         # Without the capability, systemd silently leaves out the unit's sandbox.
-        run("podman", "run", "--detach", "--name", "machine", "--hostname", "machine", "--network", "trial", "--systemd", "always",
-            "--cap-add", "SYS_ADMIN", *(f"--volume={outside}:{inside}:ro" for outside, inside in given.items()), "localhost/systemd")
+        run(
+            "podman",
+            "run",
+            "--detach",
+            "--name",
+            "machine",
+            "--hostname",
+            "machine",
+            "--network",
+            "trial",
+            "--systemd",
+            "always",
+            "--cap-add",
+            "SYS_ADMIN",
+            *(f"--volume={outside}:{inside}:ro" for outside, inside in given.items()),
+            "localhost/systemd",
+        )
         until("systemd runs", lambda: self.shell("systemctl is-active multi-user.target"))
         self.install()
         self.shell("""
@@ -362,11 +528,15 @@ class Systemd(Deployment):
     def inspect_more(self):
         self.shell("smt-node status --state /var/lib/smt/ada-1")
         mounts = self.shell(f"cat /proc/{self.pid('ada-1')}/mounts")
-        check(re.search(r"^\S+ / \S+ ro,", mounts, re.MULTILINE), "the unit's sandbox is not in force")
+        check(
+            re.search(r"^\S+ / \S+ ro,", mounts, re.MULTILINE), "the unit's sandbox is not in force"
+        )
         say("the unit's sandbox is in force")
 
     def stop_node(self, name):
-        result = self.shell(f"systemctl stop smt-node@{name}; systemctl show --value --property Result smt-node@{name}")
+        result = self.shell(
+            f"systemctl stop smt-node@{name}; systemctl show --value --property Result smt-node@{name}"
+        )
         check(result == "success", f"{name} has ended with {result} after SIGTERM")
 
     def start_node(self, name):
@@ -377,7 +547,9 @@ class Systemd(Deployment):
         run("podman", "start", "machine")
 
     def save_logs(self):
-        (self.folder / "journal.log").write_text(attempt("podman", "exec", "machine", "journalctl").stdout)
+        (self.folder / "journal.log").write_text(
+            attempt("podman", "exec", "machine", "journalctl").stdout
+        )
 
 
 class Helm(Containers):
@@ -388,7 +560,10 @@ class Helm(Containers):
         return run("kubectl", *words, **options)
 
     def objects(self, kind):
-        return {item["metadata"]["name"]: item for item in json.loads(self.kubectl("get", kind, "-o", "json"))["items"]}
+        return {
+            item["metadata"]["name"]: item
+            for item in json.loads(self.kubectl("get", kind, "-o", "json"))["items"]
+        }
 
     def start_cluster(self):
         folder, token = self.folder, secrets.token_hex()
@@ -396,22 +571,77 @@ class Helm(Containers):
         run("openssl", "genrsa", "-out", folder / "accounts.pem", 2048)
         (folder / "tokens.csv").write_text(f"{token},admin,admin,system:masters\n")
         os.environ["KUBECONFIG"] = str(folder / "kubeconfig")
-        (folder / "kubeconfig").write_text(json.dumps({
-            "clusters": [{"name": "trial", "cluster": {"server": f"https://{api}", "insecure-skip-tls-verify": True}}],
-            "users": [{"name": "admin", "user": {"token": token}}],
-            "contexts": [{"name": "trial", "context": {"cluster": "trial", "user": "admin", "namespace": "trial"}}],
-            "current-context": "trial",
-        }))
-        self.daemon("etcd", "--data-dir", folder / "etcd", "--unsafe-no-fsync", "--listen-peer-urls", f"http://{peers}",
-                    "--listen-client-urls", f"http://{store}", "--advertise-client-urls", f"http://{store}")
-        self.daemon("kube-apiserver", "--etcd-servers", f"http://{store}", "--bind-address", "127.0.0.1",
-                    "--secure-port", api.split(":")[1],
-                    "--advertise-address", "192.0.2.1", "--cert-dir", folder / "certificates", "--token-auth-file", folder / "tokens.csv",
-                    "--authorization-mode", "RBAC", "--service-cluster-ip-range", "10.79.0.0/24", "--service-account-issuer", "trial",
-                    "--service-account-key-file", folder / "accounts.pem", "--service-account-signing-key-file", folder / "accounts.pem")
+        (folder / "kubeconfig").write_text(
+            json.dumps(
+                {
+                    "clusters": [
+                        {
+                            "name": "trial",
+                            "cluster": {
+                                "server": f"https://{api}",
+                                "insecure-skip-tls-verify": True,
+                            },
+                        }
+                    ],
+                    "users": [{"name": "admin", "user": {"token": token}}],
+                    "contexts": [
+                        {
+                            "name": "trial",
+                            "context": {"cluster": "trial", "user": "admin", "namespace": "trial"},
+                        }
+                    ],
+                    "current-context": "trial",
+                }
+            )
+        )
+        self.daemon(
+            "etcd",
+            "--data-dir",
+            folder / "etcd",
+            "--unsafe-no-fsync",
+            "--listen-peer-urls",
+            f"http://{peers}",
+            "--listen-client-urls",
+            f"http://{store}",
+            "--advertise-client-urls",
+            f"http://{store}",
+        )
+        self.daemon(
+            "kube-apiserver",
+            "--etcd-servers",
+            f"http://{store}",
+            "--bind-address",
+            "127.0.0.1",
+            "--secure-port",
+            api.split(":")[1],
+            "--advertise-address",
+            "192.0.2.1",
+            "--cert-dir",
+            folder / "certificates",
+            "--token-auth-file",
+            folder / "tokens.csv",
+            "--authorization-mode",
+            "RBAC",
+            "--service-cluster-ip-range",
+            "10.79.0.0/24",
+            "--service-account-issuer",
+            "trial",
+            "--service-account-key-file",
+            folder / "accounts.pem",
+            "--service-account-signing-key-file",
+            folder / "accounts.pem",
+        )
         until("the API server is ready", lambda: self.kubectl("get", "--raw", "/readyz"))
-        self.daemon("kube-controller-manager", "--kubeconfig", folder / "kubeconfig", "--leader-elect=false", "--secure-port", 0,
-                    "--controllers", "statefulset,deployment,replicaset,job,disruption,serviceaccount")
+        self.daemon(
+            "kube-controller-manager",
+            "--kubeconfig",
+            folder / "kubeconfig",
+            "--leader-elect=false",
+            "--secure-port",
+            0,
+            "--controllers",
+            "statefulset,deployment,replicaset,job,disruption,serviceaccount",
+        )
         self.kubectl("create", "namespace", "trial")
         self.kubectl("label", "namespace", "trial", "pod-security.kubernetes.io/enforce=restricted")
         until("the controllers run", lambda: self.objects("serviceaccounts"))
@@ -423,23 +653,57 @@ class Helm(Containers):
         for ending in ("r1cs", "wasm"):
             shutil.copy(self.options.circuits / f"step-3-3-2.{ending}", circuits)
         say("making the key for proofs")
-        smt("zk", "setup", "--replicas", 3, "--circuits", circuits, "--out", self.folder / "proof.vk")
-        build_image(self.work / "program", "localhost/smt-prover:trial", "--target", "prover", "--build-context", f"circuits={circuits}")
+        smt(
+            "zk",
+            "setup",
+            "--replicas",
+            3,
+            "--circuits",
+            circuits,
+            "--out",
+            self.folder / "proof.vk",
+        )
+        build_image(
+            self.work / "program",
+            "localhost/smt-prover:trial",
+            "--target",
+            "prover",
+            "--build-context",
+            f"circuits={circuits}",
+        )
         shutil.rmtree(circuits)
-        return ['verifying_key = "proof.vk"'], ["--set", "provers.triangles={root},provers.image=localhost/smt-prover:trial"]
+        return ['verifying_key = "proof.vk"'], [
+            "--set",
+            "provers.triangles={root},provers.image=localhost/smt-prover:trial",
+        ]
 
     def start(self):
         lines, values = self.make_prover() if self.options.circuits else ([], [])
         faucet = f'faucet = {{ account = "{new_key(self.folder / "faucet.key")}", balance = 1_000_000_000_000 }}'
         self.found(3, [f"smt-ada-{number}:9400" for number in range(1, 10)], faucet, *lines)
         self.start_cluster()
-        self.keys = {name: self.folder / f"keys/{name}.key" for name in self.replicas} | {"faucet": self.folder / "faucet.key"}
+        self.keys = {name: self.folder / f"keys/{name}.key" for name in self.replicas} | {
+            "faucet": self.folder / "faucet.key"
+        }
         for name, file in self.keys.items():
             self.kubectl("create", "secret", "generic", name, "--from-file", file)
         run("helm", "lint", "--strict", DEPLOY / "helm")
-        run("helm", "install", "smt", DEPLOY / "helm", "--set-file", f"addressBook={self.folder}/net/network.toml",
-            "--set-file", "genesis=/dev/stdin", "--set", f"image={IMAGE},replicas.operator=ada,followers.count=1,faucet.secret=faucet",
-            "--set", f"replicas.exempt={{{SUBNETS}}}", *values, input=run("base64", self.folder / "net/genesis.bin"))
+        run(
+            "helm",
+            "install",
+            "smt",
+            DEPLOY / "helm",
+            "--set-file",
+            f"addressBook={self.folder}/net/network.toml",
+            "--set-file",
+            "genesis=/dev/stdin",
+            "--set",
+            f"image={IMAGE},replicas.operator=ada,followers.count=1,faucet.secret=faucet",
+            "--set",
+            f"replicas.exempt={{{SUBNETS}}}",
+            *values,
+            input=run("base64", self.folder / "net/genesis.bin"),
+        )
         self.pods = [f"{name}-0" for name in self.objects("statefulsets,deployments")]
         run("podman", "network", "create", "trial")
         self.permit_first_starts()
@@ -466,36 +730,79 @@ class Helm(Containers):
 
     def create_jobs(self, template, more_values):
         values = run("helm", "get", "values", "smt", "-o", "yaml")
-        jobs = run("helm", "template", "smt", DEPLOY / "helm", "-f", "-", "--set", more_values, "--show-only", f"templates/{template}.yaml",
-                   input=values)
+        jobs = run(
+            "helm",
+            "template",
+            "smt",
+            DEPLOY / "helm",
+            "-f",
+            "-",
+            "--set",
+            more_values,
+            "--show-only",
+            f"templates/{template}.yaml",
+            input=values,
+        )
         self.kubectl("create", "-f", "-", input=jobs)
 
     def run_generators(self):
         """Runs a load test as the guide says, with the payer's key."""
-        def charged():
-            return sum(metrics(f"http://{self.address(name)}")["smt_rpc_charged_seconds_total"] for name in self.replicas)
 
-        self.kubectl("create", "secret", "generic", "load", "--from-file", f"load.key={self.folder}/payer.key")
+        def charged():
+            return sum(
+                metrics(f"http://{self.address(name)}")["smt_rpc_charged_seconds_total"]
+                for name in self.replicas
+            )
+
+        self.kubectl(
+            "create",
+            "secret",
+            "generic",
+            "load",
+            "--from-file",
+            f"load.key={self.folder}/payer.key",
+        )
         before = charged()
-        self.create_jobs("generators", "generators.count=2,generators.secret=load,"
-                         "generators.args={--accounts=200,--rate=50,--cross-share=0.5,--warm-up=1,--duration=5}")
-        pods = until("the Job has two pods", lambda: len(pods := [pod for pod in self.objects("pods") if "generators" in pod]) == 2 and pods)
+        self.create_jobs(
+            "generators",
+            "generators.count=2,generators.secret=load,"
+            "generators.args={--accounts=200,--rate=50,--cross-share=0.5,--warm-up=1,--duration=5}",
+        )
+        pods = until(
+            "the Job has two pods",
+            lambda: (
+                len(pods := [pod for pod in self.objects("pods") if "generators" in pod]) == 2
+                and pods
+            ),
+        )
         self.play(*pods)
         parts = [self.folder / f"{pod}.json" for pod in pods]
         for pod, part in zip(pods, parts):
-            check(run("podman", "wait", f"{pod}-generator") == "0", f"the generator {pod} has failed")
-            part.write_text("".join(re.findall(r"(?m)^\{.*", run("podman", "logs", f"{pod}-generator"))))
+            check(
+                run("podman", "wait", f"{pod}-generator") == "0", f"the generator {pod} has failed"
+            )
+            part.write_text(
+                "".join(re.findall(r"(?m)^\{.*", run("podman", "logs", f"{pod}-generator")))
+            )
         run(self.work / "program/bin/smt-bench", "merge", *parts, "--require", "rate>=40")
         check(charged() == before, "the replicas have charged the generators, which are exempt")
-        say("two generators of the Job have measured the network without a rate limit, and their results are merged")
+        say(
+            "two generators of the Job have measured the network without a rate limit, and their results are merged"
+        )
 
     def named_pods(self):
         """The API server's pods. That of a Deployment has a random name, so it is listed as that of a StatefulSet would be."""
-        return {re.sub(r"^(smt-prover-root)-.*", r"\1-0", name): pod for name, pod in self.objects("pods").items()}
+        return {
+            re.sub(r"^(smt-prover-root)-.*", r"\1-0", name): pod
+            for name, pod in self.objects("pods").items()
+        }
 
     def play(self, *names):
         """Runs pods of the API server, as a kubelet would."""
-        pods = until("the controllers have created their pods", lambda: (pods := self.named_pods()).keys() >= {*names} and pods)
+        pods = until(
+            "the controllers have created their pods",
+            lambda: (pods := self.named_pods()).keys() >= {*names} and pods,
+        )
         services, mounted = self.objects("services"), self.objects("secrets,configmaps")
         for name in names:
             spec, labels = pods[name]["spec"], pods[name]["metadata"]["labels"]
@@ -508,11 +815,25 @@ class Helm(Containers):
                 # Podman cannot look up the pod's own fields, such as its index in a Job.
                 for variable in container.get("env", []):
                     if source := variable.pop("valueFrom", None):
-                        kind, key = re.fullmatch(r"metadata\.(\w+)\['(.*)'\]", source["fieldRef"]["fieldPath"]).groups()
+                        kind, key = re.fullmatch(
+                            r"metadata\.(\w+)\['(.*)'\]", source["fieldRef"]["fieldPath"]
+                        ).groups()
                         variable["value"] = pods[name]["metadata"][kind][key]
-            aliases = [f"alias={service}" for service, item in services.items() if item["spec"]["selector"].items() <= labels.items()]
+            aliases = [
+                f"alias={service}"
+                for service, item in services.items()
+                if item["spec"]["selector"].items() <= labels.items()
+            ]
             pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}
-            run("podman", "kube", "play", "--network", f"trial:{','.join(aliases or [f'alias={name}'])}", "-", input=json.dumps(pod))
+            run(
+                "podman",
+                "kube",
+                "play",
+                "--network",
+                f"trial:{','.join(aliases or [f'alias={name}'])}",
+                "-",
+                input=json.dumps(pod),
+            )
 
     def provide(self, volume, mounted, pod):
         """Replaces a volume with a folder that has the owner and modes which fsGroup gives it."""
@@ -526,7 +847,9 @@ class Helm(Containers):
             item = mounted[name]
             decode = str.encode if item["kind"] == "ConfigMap" else base64.b64decode
             files = {file: decode(text) for file, text in item["data"].items()}
-            files |= {file: base64.b64decode(text) for file, text in item.get("binaryData", {}).items()}
+            files |= {
+                file: base64.b64decode(text) for file, text in item.get("binaryData", {}).items()
+            }
         folder = self.folder / "volumes" / name
         if not folder.exists():
             folder.mkdir(parents=True)
@@ -545,9 +868,24 @@ class Helm(Containers):
             ports = {port["name"]: port["containerPort"] for port in container["ports"]}
             for kind in ("startupProbe", "livenessProbe", "readinessProbe"):
                 get = container[kind]["httpGet"]
-                until(f"{name} passes its {kind}", lambda: probe(f"{ip_of(self.container(name))}:{ports[get['port']]}", get["path"]))
-            status = {"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}}
-            self.kubectl("patch", "pod", f"smt-{name}-0", "--subresource", "status", "--patch", json.dumps(status))
+                until(
+                    f"{name} passes its {kind}",
+                    lambda: probe(
+                        f"{ip_of(self.container(name))}:{ports[get['port']]}", get["path"]
+                    ),
+                )
+            status = {
+                "status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
+            }
+            self.kubectl(
+                "patch",
+                "pod",
+                f"smt-{name}-0",
+                "--subresource",
+                "status",
+                "--patch",
+                json.dumps(status),
+            )
 
     def url(self):
         self.wait_ready(["followers", "faucet"])
@@ -555,15 +893,29 @@ class Helm(Containers):
 
     def inspect_more(self):
         for name in [*self.keys, "followers"]:
-            seen = run("podman", "exec", self.container(name), "sh", "-c", "cat /keys/* /run/secrets/kubernetes.io/*/token; true")
-            check(seen == (self.keys[name].read_text().strip() if name in self.keys else ""), f"{name} has other secrets than its own")
+            seen = run(
+                "podman",
+                "exec",
+                self.container(name),
+                "sh",
+                "-c",
+                "cat /keys/* /run/secrets/kubernetes.io/*/token; true",
+            )
+            check(
+                seen == (self.keys[name].read_text().strip() if name in self.keys else ""),
+                f"{name} has other secrets than its own",
+            )
         say("each pod has only its own secret")
         follower, self.endpoint = self.endpoint, f"http://{self.address('faucet')}"
         self.draw_from_faucet(new_key(self.folder / "stranger.key"))
         self.endpoint = follower
 
     def evict(self, name):
-        eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": f"smt-{name}-0"}}
+        eviction = {
+            "apiVersion": "policy/v1",
+            "kind": "Eviction",
+            "metadata": {"name": f"smt-{name}-0"},
+        }
         path = f"/api/v1/namespaces/trial/pods/smt-{name}-0/eviction"
         return attempt("kubectl", "create", "--raw", path, "-f", "-", input=json.dumps(eviction))
 
@@ -572,7 +924,10 @@ class Helm(Containers):
         super().stop_node(name)
         run("podman", "pod", "rm", "--force", f"smt-{name}-0")
         other = next(shard[0] for shard in self.shards if name in shard)
-        check("disruption budget" in self.evict(other).stderr, f"the budget lets {other} go as well as {name}")
+        check(
+            "disruption budget" in self.evict(other).stderr,
+            f"the budget lets {other} go as well as {name}",
+        )
         say(f"the budget lets {name} go, and then keeps {other}")
 
     def start_node(self, name):
@@ -596,7 +951,10 @@ DEPLOYMENTS = {
     "image": (Image, []),
     "compose": (Compose, ["docker-compose"]),
     "systemd": (Systemd, []),
-    "helm": (Helm, ["helm", "kubectl", "kube-apiserver", "kube-controller-manager", "etcd", "openssl"]),
+    "helm": (
+        Helm,
+        ["helm", "kubectl", "kube-apiserver", "kube-controller-manager", "etcd", "openssl"],
+    ),
 }
 
 
@@ -631,7 +989,10 @@ def prepare(work, program):
         set_up_podman(work)
         run("podman", "tag", load_image(program), IMAGE)
     else:
-        check(program.with_name("smt-bench").exists(), f"the image also has smt-bench, but there is none beside {program}; build both")
+        check(
+            program.with_name("smt-bench").exists(),
+            f"the image also has smt-bench, but there is none beside {program}; build both",
+        )
         shutil.copy2(program, prefix / "bin/smt-node")
         shutil.copy2(program.with_name("smt-bench"), prefix / "bin")
         # The program needs the libraries of the system that has compiled it.
@@ -640,11 +1001,17 @@ def prepare(work, program):
 
 
 def main():
-    parser = argparse.ArgumentParser(usage=argparse.SUPPRESS, description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(
+        usage=argparse.SUPPRESS,
+        description=__doc__,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
     parser.add_argument("program", type=Path, help=argparse.SUPPRESS)
     parser.add_argument("names", nargs="*", help=argparse.SUPPRESS)
     parser.add_argument("--circuits", type=Path, help=argparse.SUPPRESS)
-    parser.add_argument("--work", type=Path, default=ROOT / "target/deployments", help=argparse.SUPPRESS)
+    parser.add_argument(
+        "--work", type=Path, default=ROOT / "target/deployments", help=argparse.SUPPRESS
+    )
     options = parser.parse_intermixed_args()
     names, work = options.names or list(DEPLOYMENTS), options.work.resolve()
     check(DEPLOYMENTS.keys() >= {*names}, f"the deployments are {', '.join(DEPLOYMENTS)}")

@@ -10,11 +10,14 @@ import { resolve } from "node:path";
 
 const [packages, powerText, file] = process.argv.slice(2);
 const power = Number(powerText);
-const curve = await createRequire(resolve(packages, "package.json"))("snarkjs").curves.getCurveFromName("bn128");
+const curve = await createRequire(resolve(packages, "package.json"))(
+  "snarkjs",
+).curves.getCurveFromName("bn128");
 const { Fr } = curve;
 const [tau, alpha, beta] = [1234567, 11, 13].map((secret) => Fr.e(secret));
 
-const little = (number, bytes) => Buffer.from(number.toString(16).padStart(2 * bytes, "0"), "hex").reverse();
+const little = (number, bytes) =>
+  Buffer.from(number.toString(16).padStart(2 * bytes, "0"), "hex").reverse();
 
 function sequence(first, count, next) {
   const all = [first];
@@ -25,15 +28,22 @@ function sequence(first, count, next) {
 /** Returns what turns numbers into multiples of a group's generator, with one addition for each of their bytes. */
 function multiplier(group) {
   const places = sequence(group.g, 32, (point) => group.timesScalar(point, 256));
-  const table = places.map((place) => sequence(group.zero, 256, (point) => group.add(point, place)));
-  const times = (number) => Fr.fromMontgomery(number).reduce((sum, byte, at) => group.add(sum, table[at][byte]), group.zero);
+  const table = places.map((place) =>
+    sequence(group.zero, 256, (point) => group.add(point, place)),
+  );
+  const times = (number) =>
+    Fr.fromMontgomery(number).reduce(
+      (sum, byte, at) => group.add(sum, table[at][byte]),
+      group.zero,
+    );
   return (numbers) => group.batchToAffine(new Uint8Array(Buffer.concat(numbers.map(times))));
 }
 
 /** The Lagrange polynomials at tau, for each domain up to the size of these powers. */
 async function lagrange(powers) {
   const domains = [powers.slice(0, 1)];
-  for (let size = 2; size <= powers.length; size *= 2) domains.push(await Fr.ifft(powers.slice(0, size)));
+  for (let size = 2; size <= powers.length; size *= 2)
+    domains.push(await Fr.ifft(powers.slice(0, size)));
   return domains.flat();
 }
 
@@ -53,6 +63,13 @@ const sections = Object.entries({
   14: await g1(await lagrange(powers(alpha))),
   15: await g1(await lagrange(powers(beta))),
 });
-const body = sections.flatMap(([kind, bytes]) => [little(Number(kind), 4), little(bytes.length, 8), bytes]);
-writeFileSync(file, Buffer.concat([Buffer.from("ptau"), little(1, 4), little(sections.length, 4), ...body]));
+const body = sections.flatMap(([kind, bytes]) => [
+  little(Number(kind), 4),
+  little(bytes.length, 8),
+  bytes,
+]);
+writeFileSync(
+  file,
+  Buffer.concat([Buffer.from("ptau"), little(1, 4), little(sections.length, 4), ...body]),
+);
 await curve.terminate();

@@ -68,20 +68,29 @@ def environment(**more):
     smt-node takes settings from the variables with its prefix, and refuses unknown ones. PYTHONPATH would hide that a generated client
     lacks its library.
     """
-    kept = {name: value for name, value in os.environ.items() if not name.startswith("SMT_") and name != "PYTHONPATH"}
+    kept = {
+        name: value
+        for name, value in os.environ.items()
+        if not name.startswith("SMT_") and name != "PYTHONPATH"
+    }
     return kept | {name: str(value) for name, value in more.items()}
 
 
 def attempt(*command, **options):
     """Runs any command to its end, with the options of `subprocess.run`."""
-    return subprocess.run([*map(str, command)], **{"env": environment(), "capture_output": True, "text": True} | options)
+    return subprocess.run(
+        [*map(str, command)],
+        **{"env": environment(), "capture_output": True, "text": True} | options,
+    )
 
 
 def run(*command, fails=False, **options):
     """Returns the output of a command, which has to succeed or, with `fails`, to fail."""
     done = attempt(*command, **options)
     if (done.returncode != 0) != fails:
-        raise Failed(f"{shlex.join(done.args)}: exit code {done.returncode}\n{done.stdout[-4000:]}{done.stderr[-4000:]}")
+        raise Failed(
+            f"{shlex.join(done.args)}: exit code {done.returncode}\n{done.stdout[-4000:]}{done.stderr[-4000:]}"
+        )
     return done.stdout.strip()
 
 
@@ -100,11 +109,19 @@ class Process(subprocess.Popen):
     """
 
     def __init__(self, *command, log=None, ending=signal.SIGKILL, **options):
-        assert threading.current_thread() is threading.main_thread(), "the kernel would send the signal when this thread ends"
+        assert threading.current_thread() is threading.main_thread(), (
+            "the kernel would send the signal when this thread ends"
+        )
         self.name, self.log, self._ending = shlex.join(map(str, command)), log, ending
         guard = ["setpriv", "--pdeathsig", ending.name, "--"] if sys.platform == "linux" else []
         with open(log, "ab") if log else contextlib.nullcontext() as file:
-            defaults = {"env": environment(), "stdin": subprocess.DEVNULL, "stdout": file, "stderr": file, "text": True}
+            defaults = {
+                "env": environment(),
+                "stdin": subprocess.DEVNULL,
+                "stdout": file,
+                "stderr": file,
+                "text": True,
+            }
             super().__init__([*guard, *map(str, command)], **defaults | options)
 
     def __exit__(self, *error):
@@ -118,11 +135,16 @@ class Process(subprocess.Popen):
         # Not `Failed`, because no wait should retry after this.
         if self.poll() is not None:
             printed = self.log.read_text(errors="replace")[-4000:] if self.log else ""
-            raise RuntimeError(f"{self.name} has ended by itself, with the exit code {self.returncode}\n{printed}")
+            raise RuntimeError(
+                f"{self.name} has ended by itself, with the exit code {self.returncode}\n{printed}"
+            )
 
     def wait_for(self, text):
         """Waits until its log contains `text`. It has to be running still."""
-        until(f"{self.name} prints '{text}'", lambda: text in self.log.read_text(errors="replace") or self.poll() is not None)
+        until(
+            f"{self.name} prints '{text}'",
+            lambda: text in self.log.read_text(errors="replace") or self.poll() is not None,
+        )
         self.check_running()
 
     def ready(self):
@@ -142,7 +164,17 @@ class Dev(Process):
 
     def __init__(self, *flags, **options):
         # After SIGTERM it deletes its temporary state.
-        super().__init__(program(), "dev", "--json", "--rpc-port", 0, *flags, ending=signal.SIGTERM, stdout=subprocess.PIPE, **options)
+        super().__init__(
+            program(),
+            "dev",
+            "--json",
+            "--rpc-port",
+            0,
+            *flags,
+            ending=signal.SIGTERM,
+            stdout=subprocess.PIPE,
+            **options,
+        )
         self.about = self.ready()
         self.urls = [endpoint["url"] for endpoint in self.about["rpc"]]
 
@@ -184,7 +216,9 @@ def reserve_ports(count):
 
 def _first_ephemeral_port():
     with contextlib.suppress(OSError):
-        if (first := int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])) > 12_000:
+        if (
+            first := int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
+        ) > 12_000:
             return first
     return 32_768
 
@@ -200,12 +234,21 @@ def own_host():
 def request(url, path="/", body=None, headers=None, seconds=20, tls=None):
     """Returns status and text of the response; None and the reason if there is none. `tls` is the SSLContext for https."""
     place = urlsplit(url).netloc
-    connection = http.client.HTTPSConnection(place, timeout=seconds, context=tls) if tls else http.client.HTTPConnection(place, timeout=seconds)
+    connection = (
+        http.client.HTTPSConnection(place, timeout=seconds, context=tls)
+        if tls
+        else http.client.HTTPConnection(place, timeout=seconds)
+    )
     with contextlib.closing(connection):
         try:
             connection.request("POST" if body else "GET", path, body, headers or {})
             response = connection.getresponse()
-            return response.status, "" if response.status == http.client.SWITCHING_PROTOCOLS else response.read().decode()
+            return (
+                response.status,
+                ""
+                if response.status == http.client.SWITCHING_PROTOCOLS
+                else response.read().decode(),
+            )
         except (OSError, http.client.HTTPException) as error:
             return None, str(error)
 
@@ -213,7 +256,9 @@ def request(url, path="/", body=None, headers=None, seconds=20, tls=None):
 def reply(url, method, params=None, headers=None, **options):
     """Makes a JSON-RPC call, and returns the reply with its `result` or `error`. It is empty if the node does not answer."""
     body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params or {}})
-    status, text = request(url, "/", body, {"Content-Type": "application/json"} | (headers or {}), **options)
+    status, text = request(
+        url, "/", body, {"Content-Type": "application/json"} | (headers or {}), **options
+    )
     return json.loads(text) if status == 200 or (status and text.startswith("{")) else {}
 
 
@@ -226,7 +271,12 @@ def metrics(url, **options):
     """A node's metrics by their names with labels; empty if it does not answer."""
     status, text = request(url, "/metrics", **options)
     lines = text.splitlines() if status == 200 else []
-    return {name: float(value) for name, value in (line.rsplit(" ", 1) for line in lines if line and not line.startswith("#"))}
+    return {
+        name: float(value)
+        for name, value in (
+            line.rsplit(" ", 1) for line in lines if line and not line.startswith("#")
+        )
+    }
 
 
 def is_ready(url):

@@ -86,19 +86,32 @@ class Network(launcher.Dev):
         proving = ["--circuits", circuits] if circuits else ["--prove=false"]
         super().__init__("--state", state, *proving, "--seed", 1, *more)
         if circuits and not self.about["circuit"]:
-            sys.exit(f"the network is not proven: {circuits} lacks its circuit; scripts/generate circuits --instance step-3-3-2 compiles it")
+            sys.exit(
+                f"the network is not proven: {circuits} lacks its circuit; scripts/generate circuits --instance step-3-3-2 compiles it"
+            )
         self.rpc = self.urls[0]
 
     def prover(self):
         """The process id of its prover, once there is one."""
         children = ["ps", "-o", "pid=,args=", "--ppid", str(self.pid)]
-        find = lambda: re.search(r"(\d+) .* prove ", subprocess.run(children, capture_output=True, text=True).stdout)
+        find = lambda: re.search(
+            r"(\d+) .* prove ", subprocess.run(children, capture_output=True, text=True).stdout
+        )
         return int(until("a prover runs", find, 60)[1])
 
     def verified(self, file, *subject, url=None, flags=()):
         """Fetches the newest proof, with the path to a subject; what the light client says of it."""
         smt("light", "fetch", "--rpc", url or self.rpc, *subject, "--out", file)
-        return smt("light", "--json", "verify", file, "--development", "--genesis", self.about["genesis"], *flags)
+        return smt(
+            "light",
+            "--json",
+            "verify",
+            file,
+            "--development",
+            "--genesis",
+            self.about["genesis"],
+            *flags,
+        )
 
     def next_proof(self, file):
         """Waits for a newer proof, and checks it. Somebody is paid meanwhile: a network at rest is proven once in ten minutes."""
@@ -119,19 +132,27 @@ class Network(launcher.Dev):
 
         def is_whole():
             cut = ask(self.rpc, "smt_getGlobalCut")
-            return cut.get("open") == 0 and int(cut["epoch"]) > 0 and int(cut["end_us"]) > started_us
+            return (
+                cut.get("open") == 0 and int(cut["epoch"]) > 0 and int(cut["end_us"]) > started_us
+            )
 
         until("a global cut of all shards", is_whole)
         say(f"{len(self.about['rpc'])} replicas run, and the global cut has all their shards")
 
     def endpoint_in(self, triangle):
-        return next(endpoint for endpoint in self.about["rpc"] if endpoint["shard"].startswith(triangle))
+        return next(
+            endpoint for endpoint in self.about["rpc"] if endpoint["shard"].startswith(triangle)
+        )
 
     def wait_for_all(self):
         """Waits until every node has the first node's proof, or a later one."""
         wanted = proven_epochs(self.rpc)
         for endpoint in self.about["rpc"]:
-            until(f"{endpoint['url']} accepts the proof", lambda: proven_epochs(endpoint["url"]) >= wanted, 300)
+            until(
+                f"{endpoint['url']} accepts the proof",
+                lambda: proven_epochs(endpoint["url"]) >= wanted,
+                300,
+            )
         say(f"all {len(self.about['rpc'])} nodes have accepted the proof")
 
 
@@ -140,8 +161,26 @@ class Prover(launcher.Process):
 
     def __init__(self, triangle, url, options, folder):
         # The run is slow, and no unchanged triangle should be proven again merely for its age.
-        flags = ["--triangle", triangle, "--rpc", url, "--circuits", options.circuits, "--threads", 0, "--rest", 86400]
-        super().__init__(launcher.program(), "prove", "--json", *flags, log=folder / f"prover-{triangle}.json", stderr=None)
+        flags = [
+            "--triangle",
+            triangle,
+            "--rpc",
+            url,
+            "--circuits",
+            options.circuits,
+            "--threads",
+            0,
+            "--rest",
+            86400,
+        ]
+        super().__init__(
+            launcher.program(),
+            "prove",
+            "--json",
+            *flags,
+            log=folder / f"prover-{triangle}.json",
+            stderr=None,
+        )
 
     def lines(self):
         return [json.loads(line) for line in self.log.read_text().split("\n")[:-1]]
@@ -162,9 +201,26 @@ def snarkjs(file, folder):
         sys.exit("no npm to fetch snarkjs with; --no-snarkjs leaves it out")
     out = folder / "snarkjs"
     smt("light", "export", "--development", file, "--out", out)
-    subprocess.run(["npm", "install", "--prefix", out, "--no-audit", "--no-fund", "--ignore-scripts", "snarkjs@0.7.5"], check=True, stdout=sys.stderr)
+    subprocess.run(
+        [
+            "npm",
+            "install",
+            "--prefix",
+            out,
+            "--no-audit",
+            "--no-fund",
+            "--ignore-scripts",
+            "snarkjs@0.7.5",
+        ],
+        check=True,
+        stdout=sys.stderr,
+    )
     files = [out / name for name in ("verification_key.json", "public.json", "proof.json")]
-    subprocess.run([out / "node_modules/.bin/snarkjs", "groth16", "verify", *files], check=True, stdout=sys.stderr)
+    subprocess.run(
+        [out / "node_modules/.bin/snarkjs", "groth16", "verify", *files],
+        check=True,
+        stdout=sys.stderr,
+    )
 
 
 def shape(options):
@@ -187,9 +243,22 @@ def change_triangle(network, triangle, folder):
     endpoint = network.endpoint_in(triangle)
     url, table = endpoint["url"], ask(endpoint["url"], "smt_nodeInfo")["object"]
     # A payee in another shard would be credited in the next round, which takes further proofs.
-    payee = next(key["address"] for key in network.about["keys"] if key["shard"] == endpoint["shard"])
+    payee = next(
+        key["address"] for key in network.about["keys"] if key["shard"] == endpoint["shard"]
+    )
     until("the proof round has time left", lambda: 2 < time.time() % 60 < 35)
-    smt("object", "call", "--wallet-dir", folder / "wallet", "--rpc", url, table, "put", "colour", "red")
+    smt(
+        "object",
+        "call",
+        "--wallet-dir",
+        folder / "wallet",
+        "--rpc",
+        url,
+        table,
+        "put",
+        "colour",
+        "red",
+    )
     return table, ask(url, "smt_faucet", address=payee, amount="25", timeout_ms=30_000)["id"]
 
 
@@ -198,7 +267,10 @@ def tree(options, folder):
     network, provers = Network(folder / "state", None, *shape(options)), []
     try:
         network.wait_for_whole_cut()
-        provers = [Prover(triangle, network.endpoint_in(triangle)["url"], options, folder) for triangle in "012"]
+        provers = [
+            Prover(triangle, network.endpoint_in(triangle)["url"], options, folder)
+            for triangle in "012"
+        ]
         until("the first global proof", lambda: proven_epochs(network.rpc) > 0, 3 * PATIENCE)
         at_first = [prover.proofs() for prover in provers]
         say(f"the first global proof; the provers have made {at_first}")
@@ -215,12 +287,26 @@ def tree(options, folder):
         whole = network.verified(folder / "bundle")
         # The other triangles keep their first proofs, however long this machine has taken since.
         any_gap = ["--max-gap", "any"]
-        paid = network.verified(folder / "payment", "--payment", payment, url=network.endpoint_in("1")["url"], flags=any_gap)
-        entry = network.verified(folder / "entry", "--object", table, "--key", "colour", flags=any_gap)
-        say(f"verified: the proof has {whole['bytes']} bytes, with the payment {paid['bytes']}, with the entry {entry['bytes']}")
+        paid = network.verified(
+            folder / "payment",
+            "--payment",
+            payment,
+            url=network.endpoint_in("1")["url"],
+            flags=any_gap,
+        )
+        entry = network.verified(
+            folder / "entry", "--object", table, "--key", "colour", flags=any_gap
+        )
+        say(
+            f"verified: the proof has {whole['bytes']} bytes, with the payment {paid['bytes']}, with the entry {entry['bytes']}"
+        )
         if not options.no_snarkjs:
             snarkjs(folder / "bundle", folder)
-        assert whole["bytes"] <= 400 and paid["payment"]["amount"] == "25" and b"red".hex() in entry["object"]["value"], (paid, entry)
+        assert (
+            whole["bytes"] <= 400
+            and paid["payment"]["amount"] == "25"
+            and b"red".hex() in entry["object"]["value"]
+        ), (paid, entry)
         assert at_first == [["0"], ["1", "root"], ["2"]] and sorted(sum(made, [])) == ["1", "root"]
     finally:
         kill(*provers, network)
@@ -239,43 +325,82 @@ def relays(options, folder):
 
         def pay(source, target, amount):
             wallet = ["wallet", "--json", "--wallet-dir", folder / "wallet", "--rpc", urls[source]]
-            smt(*wallet, "send", "--key-file", key_file(folder, keys[source]), "--to", keys[target]["address"], "--amount", amount, "--timeout", 120)
+            smt(
+                *wallet,
+                "send",
+                "--key-file",
+                key_file(folder, keys[source]),
+                "--to",
+                keys[target]["address"],
+                "--amount",
+                amount,
+                "--timeout",
+                120,
+            )
 
         def balance(shard):
-            return int(ask(urls[shard], "smt_getAccount", address=keys[shard]["address"])["balance"])
+            return int(
+                ask(urls[shard], "smt_getAccount", address=keys[shard]["address"])["balance"]
+            )
 
         # Only these payments are large enough to show in a sum, and they reach their shard by way of 1.0.0.0.
         rich, marked, large = "0.0.0.0", "1.2.2.2", 100_000
-        wanted, draw = {shard: balance(shard) for shard in sorted(keys) if shard not in (rich, marked)}, random.Random(73)
-        pairs = [(source, draw.choice([other for other in wanted if other != source])) for source in wanted]
+        wanted, draw = (
+            {shard: balance(shard) for shard in sorted(keys) if shard not in (rich, marked)},
+            random.Random(73),
+        )
+        pairs = [
+            (source, draw.choice([other for other in wanted if other != source]))
+            for source in wanted
+        ]
         for source, target in pairs:
             pay(source, target, amount := draw.randint(1, 100))
             wanted[source] -= amount
             wanted[target] += amount
-        relayed = sum(source[0] != target[0] and source[1:] != target[1:] for source, target in pairs)
-        say(f"{len(pairs)} shards have each paid a random one, and {relayed} of these payments take two hops")
+        relayed = sum(
+            source[0] != target[0] and source[1:] != target[1:] for source, target in pairs
+        )
+        say(
+            f"{len(pairs)} shards have each paid a random one, and {relayed} of these payments take two hops"
+        )
         assert relayed > len(pairs) / 2
 
         def meanwhile(look):
             """Also makes a large payment every few seconds, so that a relay has one in flight in every later cut."""
             return lambda: time.sleep(4) or pay(rich, marked, large) or look()
 
-        until("all payments have arrived", meanwhile(lambda: all(balance(shard) == amount for shard, amount in wanted.items())))
+        until(
+            "all payments have arrived",
+            meanwhile(lambda: all(balance(shard) == amount for shard, amount in wanted.items())),
+        )
         dialled = strangers(network) - at_start
         assert not dialled, dialled
-        say(f"all have arrived, and no replica has dialled beyond its partners; {len(at_start) // 2} such connections were left from the start")
+        say(
+            f"all have arrived, and no replica has dialled beyond its partners; {len(at_start) // 2} such connections were left from the start"
+        )
 
         # Provers that start at the beginning of a round choose the same one.
         started_us = time.time() * 1e6
-        until("the next global cut", meanwhile(lambda: int(ask(network.rpc, "smt_getGlobalCut")["end_us"]) > started_us))
-        provers = [Prover(triangle, network.endpoint_in(triangle)["url"], options, folder) for triangle in "012"]
+        until(
+            "the next global cut",
+            meanwhile(lambda: int(ask(network.rpc, "smt_getGlobalCut")["end_us"]) > started_us),
+        )
+        provers = [
+            Prover(triangle, network.endpoint_in(triangle)["url"], options, folder)
+            for triangle in "012"
+        ]
         until("a global proof", meanwhile(lambda: proven_epochs(network.rpc) > 0), 3 * PATIENCE)
         shown = network.verified(folder / "bundle", flags=["--max-gap", "any"])
         newest = int(ask(network.rpc, "smt_getGlobalCut")["round"])
-        cuts = (ask(network.rpc, "smt_getGlobalCut", round=str(number)) for number in range(newest, newest - 60, -1))
+        cuts = (
+            ask(network.rpc, "smt_getGlobalCut", round=str(number))
+            for number in range(newest, newest - 60, -1)
+        )
         cut = next(cut for cut in cuts if cut.get("root") == shown["global_root"])
         inside = ask(urls[marked], "smt_getGlobalCut", round=cut["round"], triangle="1")
-        say(f"verified: a proof of {shown['bytes']} bytes, with {cut['in_flight']} in flight, of which {inside['in_flight']} in triangle 1")
+        say(
+            f"verified: a proof of {shown['bytes']} bytes, with {cut['in_flight']} in flight, of which {inside['in_flight']} in triangle 1"
+        )
         assert int(inside["in_flight"]) >= large
     finally:
         kill(*provers, network)
@@ -285,7 +410,11 @@ def strangers(network):
     """The connections among 81 shards that are not between partners: members of one committee, or of one index in adjacent shards."""
     found = set()
     for node in network.about["rpc"]:
-        peers = [(peer["shard"], peer["replica"]) for peer in ask(node["url"], "smt_getPeers")["peers"] if peer["connected"]]
+        peers = [
+            (peer["shard"], peer["replica"])
+            for peer in ask(node["url"], "smt_getPeers")["peers"]
+            if peer["connected"]
+        ]
         assert peers, node
         ours = node["shard"]
         for theirs, index in peers:
@@ -297,7 +426,10 @@ def strangers(network):
 
 def small(options, folder):
     """The default network."""
-    network, bundle = Network(folder / "state", options.circuits, "--public-limits"), folder / "bundle"
+    network, bundle = (
+        Network(folder / "state", options.circuits, "--public-limits"),
+        folder / "bundle",
+    )
     try:
         sizes = {network.next_proof(bundle)["bytes"]}
 
@@ -305,22 +437,99 @@ def small(options, folder):
         smt("light", "fetch", "--rpc", network.rpc, "--account", payer, "--out", folder / "before")
         wallet = ["wallet", "--json", "--wallet-dir", folder / "wallet", "--rpc", network.rpc]
         key, payee = key_file(folder, network.about["keys"][0]), network.about["keys"][1]["address"]
-        paid = smt(*wallet, "send", "--key-file", key, "--to", payee, "--amount", 25, "--wait", "proven", "--timeout", PATIENCE)
+        paid = smt(
+            *wallet,
+            "send",
+            "--key-file",
+            key,
+            "--to",
+            payee,
+            "--amount",
+            25,
+            "--wait",
+            "proven",
+            "--timeout",
+            PATIENCE,
+        )
         assert (paid["stage"], paid["trust"]) == ("proven", "everybody"), paid
-        smt("light", "fetch", "--rpc", network.rpc, "--after", folder / "before", "--out", folder / "account")
-        shown = smt("light", "--json", "verify", folder / "account", "--after", folder / "before", "--development", "--genesis", network.about["genesis"])
+        smt(
+            "light",
+            "fetch",
+            "--rpc",
+            network.rpc,
+            "--after",
+            folder / "before",
+            "--out",
+            folder / "account",
+        )
+        shown = smt(
+            "light",
+            "--json",
+            "verify",
+            folder / "account",
+            "--after",
+            folder / "before",
+            "--development",
+            "--genesis",
+            network.about["genesis"],
+        )
         assert shown["account"]["next_seq"] == "1" and shown["bytes"] <= 2560, shown
-        smt("light", "fetch", "--rpc", network.rpc, "--payment", paid["id"], "--after", folder / "account", "--out", folder / "payment")
-        shown_payment = smt("light", "--json", "verify", folder / "payment", "--development", "--genesis", network.about["genesis"])
-        assert shown_payment["payment"]["amount"] == "25" and shown_payment["payment"]["payee"] == payee, shown_payment
-        say(f"a payment is proven: it is shown in {shown_payment['bytes']} bytes, its payer's account in {shown['bytes']}")
+        smt(
+            "light",
+            "fetch",
+            "--rpc",
+            network.rpc,
+            "--payment",
+            paid["id"],
+            "--after",
+            folder / "account",
+            "--out",
+            folder / "payment",
+        )
+        shown_payment = smt(
+            "light",
+            "--json",
+            "verify",
+            folder / "payment",
+            "--development",
+            "--genesis",
+            network.about["genesis"],
+        )
+        assert (
+            shown_payment["payment"]["amount"] == "25"
+            and shown_payment["payment"]["payee"] == payee
+        ), shown_payment
+        say(
+            f"a payment is proven: it is shown in {shown_payment['bytes']} bytes, its payer's account in {shown['bytes']}"
+        )
 
         smt(*wallet, "genesis", "--out", folder / "genesis")
-        files = [*(folder / name for name in ("before", "payment", "account")), "--genesis-file", folder / "genesis"]
+        files = [
+            *(folder / name for name in ("before", "payment", "account")),
+            "--genesis-file",
+            folder / "genesis",
+        ]
         started = time.monotonic()
-        audits = [smt("light", "--json", "audit", *files, "--development", "--genesis", network.about["genesis"]) for _ in range(20)]
-        assert audits[0]["paid"] == "25" and audits[0]["fees"] == paid["fee"] != "0" and audits[0]["received"] == "0", audits[0]
-        say(f"its balance follows from the one before: audited in {(time.monotonic() - started) * 50:.1f} ms, the program's start included")
+        audits = [
+            smt(
+                "light",
+                "--json",
+                "audit",
+                *files,
+                "--development",
+                "--genesis",
+                network.about["genesis"],
+            )
+            for _ in range(20)
+        ]
+        assert (
+            audits[0]["paid"] == "25"
+            and audits[0]["fees"] == paid["fee"] != "0"
+            and audits[0]["received"] == "0"
+        ), audits[0]
+        say(
+            f"its balance follows from the one before: audited in {(time.monotonic() - started) * 50:.1f} ms, the program's start included"
+        )
 
         killed = network.prover()
         os.kill(killed, signal.SIGKILL)
@@ -336,7 +545,15 @@ def small(options, folder):
         flipped = bytearray(bundle.read_bytes())
         flipped[200] ^= 1
         (folder / "flipped").write_bytes(flipped)
-        smt("light", "verify", folder / "flipped", "--development", "--genesis", network.about["genesis"], fails=True)
+        smt(
+            "light",
+            "verify",
+            folder / "flipped",
+            "--development",
+            "--genesis",
+            network.about["genesis"],
+            fails=True,
+        )
         if not options.no_snarkjs:
             snarkjs(bundle, folder)
     finally:
@@ -344,8 +561,14 @@ def small(options, folder):
 
 
 def main():
-    parser = argparse.ArgumentParser(prog="scripts/test proofs", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--relays", action="store_true", help="payments between random shards of 81")
+    parser = argparse.ArgumentParser(
+        prog="scripts/test proofs",
+        description=__doc__,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    parser.add_argument(
+        "--relays", action="store_true", help="payments between random shards of 81"
+    )
     parser.add_argument("--circuits", type=Path, default=CIRCUITS)
     parser.add_argument("--count", type=int)
     parser.add_argument("--shards", type=int, choices=sorted(EPOCH_MS))
@@ -357,7 +580,9 @@ def main():
         for name in ["step-3-3-2", "join"] if options.shards == 81 else ["step-3-3-2"]:
             subprocess.run([ROOT / "circuits/generate", "--instance", name], check=True)
     with tempfile.TemporaryDirectory(prefix="smt-proofs-", ignore_cleanup_errors=True) as folder:
-        (relays if options.relays else {None: small, 81: tree}.get(options.shards, larger))(options, Path(folder))
+        (relays if options.relays else {None: small, 81: tree}.get(options.shards, larger))(
+            options, Path(folder)
+        )
     say("all checks passed")
 
 

@@ -23,16 +23,43 @@ import sys
 import time
 from pathlib import Path
 
-from .containers import BASE, PATIENCE, build_stand_in, check, clear_podman, load_image, only, say, set_up_podman, until
+from .containers import (
+    BASE,
+    PATIENCE,
+    build_stand_in,
+    check,
+    clear_podman,
+    load_image,
+    only,
+    say,
+    set_up_podman,
+    until,
+)
 from .launcher import ROOT, Failed, exit_on_signals, run
 
 FIRST_STEPS_SECONDS_MAX = 60
 PROOF_SECONDS_MAX = 600
-FILES = ["*-linux.tar.gz", "*.deb", "*-image.tar.gz", "*-book.tar.gz", "*-dependencies.txt", "*.tgz", "*.whl", "smt-client-*.crate",
-         "smt-object-[0-9]*.crate"]
-INSTALLED = ["lib/systemd/system/smt-node@.service", "share/man/man1/smt-node.1.gz", "share/man/man1/smt-node-wallet-send.1.gz",
-             "share/zsh/site-functions/_smt-node", "share/fish/vendor_completions.d/smt-node.fish", "share/doc/smt-node/book/index.html",
-             "share/doc/smt-node/dependencies.txt", "share/doc/smt-node/deploy/compose.yml"]
+FILES = [
+    "*-linux.tar.gz",
+    "*.deb",
+    "*-image.tar.gz",
+    "*-book.tar.gz",
+    "*-dependencies.txt",
+    "*.tgz",
+    "*.whl",
+    "smt-client-*.crate",
+    "smt-object-[0-9]*.crate",
+]
+INSTALLED = [
+    "lib/systemd/system/smt-node@.service",
+    "share/man/man1/smt-node.1.gz",
+    "share/man/man1/smt-node-wallet-send.1.gz",
+    "share/zsh/site-functions/_smt-node",
+    "share/fish/vendor_completions.d/smt-node.fish",
+    "share/doc/smt-node/book/index.html",
+    "share/doc/smt-node/dependencies.txt",
+    "share/doc/smt-node/deploy/compose.yml",
+]
 CIRCUITS = ["step-3-3-2", "step-2-4-3", "step-2-9-7", "join", "transfer-16"]
 EMULATOR = "qemu-x86_64 -cpu qemu64"
 
@@ -44,12 +71,42 @@ class Machine:
         self.name, self.prefix, self.home = name, prefix, options.work / "checks" / name
         run("rm", "-rf", self.home)
         run("install", "-d", "-o", 900, "-g", 900, self.home)
-        run("podman", "run", "--detach", "--init", "--name", name, "--network", "none", "--no-healthcheck", "--workdir", "/user",
-            f"--volume={options.files}:/files:ro", f"--volume={self.home}:/user", "--entrypoint", "sleep", image, "infinity")
+        run(
+            "podman",
+            "run",
+            "--detach",
+            "--init",
+            "--name",
+            name,
+            "--network",
+            "none",
+            "--no-healthcheck",
+            "--workdir",
+            "/user",
+            f"--volume={options.files}:/files:ro",
+            f"--volume={self.home}:/user",
+            "--entrypoint",
+            "sleep",
+            image,
+            "infinity",
+        )
 
     def shell(self, script, expected="", user="900:900", seconds=PATIENCE):
-        output = run("podman", "exec", "--user", user, "--env", "HOME=/user", self.name, "bash", "-eo", "pipefail", "-c", script,
-                     timeout=seconds)
+        output = run(
+            "podman",
+            "exec",
+            "--user",
+            user,
+            "--env",
+            "HOME=/user",
+            self.name,
+            "bash",
+            "-eo",
+            "pipefail",
+            "-c",
+            script,
+            timeout=seconds,
+        )
         check(re.search(expected, output), f"{script}\nprinted\n{output}\ninstead of {expected}")
         return output
 
@@ -60,9 +117,17 @@ class Machine:
         self.as_root(f"tar -xzf /files/*-linux.tar.gz -C {self.prefix} --strip-components 1")
 
     def start_network(self, flags=""):
-        self.shell(f": >net.txt; (smt-node dev {flags} >net.txt || echo ended >net.txt) &>>dev.log &")
-        self.banner = until("the network starts", lambda: re.search("Ctrl-C|^ended", (self.home / "net.txt").read_text())).string
-        check("Ctrl-C" in self.banner, f"smt-node dev has ended:\n{(self.home / 'dev.log').read_text()}")
+        self.shell(
+            f": >net.txt; (smt-node dev {flags} >net.txt || echo ended >net.txt) &>>dev.log &"
+        )
+        self.banner = until(
+            "the network starts",
+            lambda: re.search("Ctrl-C|^ended", (self.home / "net.txt").read_text()),
+        ).string
+        check(
+            "Ctrl-C" in self.banner,
+            f"smt-node dev has ended:\n{(self.home / 'dev.log').read_text()}",
+        )
         # In the payer's shard, so that the proof of a payment also covers the new balance.
         self.payee = self.printed(r"dev3 .* (smtdev1\w+)")
 
@@ -79,25 +144,39 @@ class Machine:
         """Pays 250, publishes a counter and calls it, as the book's first pages do."""
         seed = self.printed(r"dev0 .* seed (\w+)")
         self.shell("umask 077; echo correct horse battery staple >pass")
-        self.shell(f"echo {seed} | smt-node wallet import --name alice --key-file - --passphrase-file pass")
+        self.shell(
+            f"echo {seed} | smt-node wallet import --name alice --key-file - --passphrase-file pass"
+        )
         self.pay(250, "final", 60)
-        published = self.shell(f"smt-node object publish {self.prefix}/share/smt-node/programs/counter.wasm --json", r"smtdev1\w+")
+        published = self.shell(
+            f"smt-node object publish {self.prefix}/share/smt-node/programs/counter.wasm --json",
+            r"smtdev1\w+",
+        )
         self.counter = re.search(r"smtdev1\w+", published)[0]
         self.shell(f"smt-node object call {self.counter} add 2", "^2$")
 
     def verify_proof(self):
-        self.shell("smt-node light verify state.bin --development --genesis $(cat genesis.txt)", r"\b1000000255\b")
+        self.shell(
+            "smt-node light verify state.bin --development --genesis $(cat genesis.txt)",
+            r"\b1000000255\b",
+        )
 
 
 def contents(options):
     for pattern in FILES:
         only(options.files, pattern)
-    listed = re.findall(r"^(.*): OK$", run("sha256sum", "--check", "--strict", "SHA256SUMS", cwd=options.files, env={}), re.M)
+    listed = re.findall(
+        r"^(.*): OK$",
+        run("sha256sum", "--check", "--strict", "SHA256SUMS", cwd=options.files, env={}),
+        re.M,
+    )
     others = {file.name for file in options.files.iterdir()} - {*listed, "SHA256SUMS"}
     check(not others, f"SHA256SUMS lacks {', '.join(others)}")
     machine = Machine(options, "contents")
     machine.unpack()
-    machine.shell(f"cd {machine.prefix}; ls {' '.join(INSTALLED)}; source share/bash-completion/completions/smt-node; complete -p smt-node")
+    machine.shell(
+        f"cd {machine.prefix}; ls {' '.join(INSTALLED)}; source share/bash-completion/completions/smt-node; complete -p smt-node"
+    )
     for name in CIRCUITS:
         machine.shell(f"smt-node zk circuit unpacked --name {name}; rm unpacked")
     commit = run("git", "rev-parse", "--verify", f"{options.commit}^{{commit}}", cwd=ROOT)
@@ -112,7 +191,9 @@ def archive(options):
     machine.start_network()
     machine.first_steps()
     called = time.monotonic() - started
-    say(f"payment and call after {called:.0f} s; waiting for a proof, whose progress is in {machine.home}/dev.log")
+    say(
+        f"payment and call after {called:.0f} s; waiting for a proof, whose progress is in {machine.home}/dev.log"
+    )
     check(called <= FIRST_STEPS_SECONDS_MAX, f"that is more than {FIRST_STEPS_SECONDS_MAX} s")
 
     machine.pay(5, "proven", PROOF_SECONDS_MAX)
@@ -120,9 +201,15 @@ def archive(options):
     machine.shell(f"smt-node light fetch --account {machine.payee} --out state.bin")
     machine.verify_proof()
     proven = time.monotonic() - started
-    check("making the development key" in (machine.home / "dev.log").read_text(), "the prover had a key, which a new user has not")
+    check(
+        "making the development key" in (machine.home / "dev.log").read_text(),
+        "the prover had a key, which a new user has not",
+    )
     only(machine.home / ".cache/smt-node", "*.key")
-    check(proven <= PROOF_SECONDS_MAX, f"the proof took {proven:.0f} s, which is more than {PROOF_SECONDS_MAX} s")
+    check(
+        proven <= PROOF_SECONDS_MAX,
+        f"the proof took {proven:.0f} s, which is more than {PROOF_SECONDS_MAX} s",
+    )
     return f"payment and call after {called:.0f} s, verified proof after {proven:.0f} s"
 
 
@@ -132,7 +219,9 @@ def old_cpu(options):
     # The loader appends "(supported)" to each level of instructions that the processor has.
     machine.shell(f"{EMULATOR} /lib64/ld-linux-x86-64.so.2 --help", r"x86-64-v3\n *x86-64-v2\n")
     machine.unpack()
-    machine.as_root(f"""cd /usr/bin; printf '#!/bin/sh\\nexec {EMULATOR} /opt/bin/smt-node "$@"\\n' >smt-node; chmod +x smt-node""")
+    machine.as_root(
+        f"""cd /usr/bin; printf '#!/bin/sh\\nexec {EMULATOR} /opt/bin/smt-node "$@"\\n' >smt-node; chmod +x smt-node"""
+    )
     flags = "--shards 1 --state net --prove=false"
     machine.start_network(flags)
     machine.first_steps()
@@ -140,7 +229,10 @@ def old_cpu(options):
     machine.start_network(flags)
     machine.shell(f"smt-node object call {machine.counter} add 3", "^5$")
     proof = [options.work / "checks/archive" / name for name in ("state.bin", "genesis.txt")]
-    check(all(file.exists() for file in proof), "there is no proof to verify; the check 'archive' has to pass first")
+    check(
+        all(file.exists() for file in proof),
+        "there is no proof to verify; the check 'archive' has to pass first",
+    )
     run("cp", "--preserve", *proof, machine.home)
     machine.verify_proof()
 
@@ -151,7 +243,9 @@ def bench(options):
     machine.start_network("--shards 1 --prove=false")
     machine.shell("umask 077; echo " + machine.printed(r"dev0 .* seed (\w+)") + " >load.key")
     genesis = machine.printed(r"(?m)^genesis +(\w+)")
-    machine.shell(f"smt-node network add trial http://127.0.0.1:{{9100..9102}} --genesis-hash {genesis}")
+    machine.shell(
+        f"smt-node network add trial http://127.0.0.1:{{9100..9102}} --genesis-hash {genesis}"
+    )
     load = "smt-bench tps --network trial --key-file load.key --accounts 200 --rate 100 --warm-up 1 --duration 5"
     machine.shell(f"{load} --part 1/2 --json 1.json & {load} --part 2/2 --json 2.json; wait $!")
     machine.shell("smt-bench merge 1.json 2.json --require 'rate>=80'")
@@ -165,7 +259,9 @@ def deb(options):
     machine.start_network("--prove=false")
     machine.first_steps()
     kept = "/etc/smt/keys/ada-1.key /var/lib/smt/ada-1/store"
-    machine.as_root(f"for file in {kept}; do install -D /dev/null $file; done; apt-get purge -y smt-node; ls {kept}")
+    machine.as_root(
+        f"for file in {kept}; do install -D /dev/null $file; done; apt-get purge -y smt-node; ls {kept}"
+    )
     machine.as_root("find /usr -name '*smt-node*' -o -name smt-bench", "^$")
 
 
@@ -178,11 +274,30 @@ def image(options):
 
 
 def services(options):
-    done = subprocess.run([sys.executable, "-m", "system.deployments", options.files, "image", "systemd", "--work", options.work])
+    done = subprocess.run(
+        [
+            sys.executable,
+            "-m",
+            "system.deployments",
+            options.files,
+            "image",
+            "systemd",
+            "--work",
+            options.work,
+        ]
+    )
     check(done.returncode == 0, "a deployment has failed")
 
 
-CHECKS = {"contents": contents, "archive": archive, "old-cpu": old_cpu, "bench": bench, "deb": deb, "image": image, "services": services}
+CHECKS = {
+    "contents": contents,
+    "archive": archive,
+    "old-cpu": old_cpu,
+    "bench": bench,
+    "deb": deb,
+    "image": image,
+    "services": services,
+}
 
 
 def show(name, options):
@@ -199,7 +314,11 @@ def show(name, options):
 
 
 def main():
-    parser = argparse.ArgumentParser(usage=argparse.SUPPRESS, description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(
+        usage=argparse.SUPPRESS,
+        description=__doc__,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
     parser.add_argument("files", type=Path, help=argparse.SUPPRESS)
     parser.add_argument("names", nargs="*", default=list(CHECKS), help=argparse.SUPPRESS)
     parser.add_argument("--commit", default="HEAD", help=argparse.SUPPRESS)
@@ -208,7 +327,10 @@ def main():
     options.files = options.files.resolve()
     options.work = (options.work or options.files.parent / "containers").resolve()
     check(CHECKS.keys() >= {*options.names}, f"the checks are {', '.join(CHECKS)}")
-    check((options.files / "SHA256SUMS").is_file(), f"{options.files} has no SHA256SUMS; scripts/release makes the files")
+    check(
+        (options.files / "SHA256SUMS").is_file(),
+        f"{options.files} has no SHA256SUMS; scripts/release makes the files",
+    )
 
     exit_on_signals()
     set_up_podman(options.work)

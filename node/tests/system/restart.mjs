@@ -4,5 +4,10 @@ import { Connection, Journal, Key, Wallet } from "../../../sdk/typescript/dist/s
 const [endpoint, genesis, secret, folder, payee, idempotencyKey] = process.argv.slice(2);
 const connection = new Connection([endpoint], { genesis });
 const wallet = new Wallet(connection, Key.import(secret), { journal: Journal.inFolder(folder) });
-console.log(await wallet.pay(payee, 7n, { idempotencyKey }).then(() => "paid", (error) => error.kind));
+console.log(
+  await wallet.pay(payee, 7n, { idempotencyKey }).then(
+    () => "paid",
+    (error) => error.kind,
+  ),
+);
 connection.close();

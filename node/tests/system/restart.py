@@ -28,7 +28,9 @@ from smt_client.payment import Record, Terms
 from . import launcher
 from .launcher import HOST, ROOT, Failed, until
 
-FOUNDING, RESTART = ((ROOT / f"docs/operate/{page}.md").read_text() for page in ("found-a-testnet", "restart"))
+FOUNDING, RESTART = (
+    (ROOT / f"docs/operate/{page}.md").read_text() for page in ("found-a-testnet", "restart")
+)
 PREFIX, SUPPLY = "smttest", 10**12
 
 
@@ -59,8 +61,16 @@ class Person:
         self.home.mkdir()
         (self.home / "pass").write_text("correct horse battery staple")
         (self.home / "pass").chmod(0o600)
-        self.env = launcher.environment(SMT_WALLET_DIR=self.home / "wallet", SMT_PASSPHRASE_FILE=self.home / "pass", XDG_CACHE_HOME=root / "cache")
-        self.env |= {"PATH": f"{launcher.program().parent}:{os.environ['PATH']}", "name": name, "address": f"{HOST}:{ports[0]}"}
+        self.env = launcher.environment(
+            SMT_WALLET_DIR=self.home / "wallet",
+            SMT_PASSPHRASE_FILE=self.home / "pass",
+            XDG_CACHE_HOME=root / "cache",
+        )
+        self.env |= {
+            "PATH": f"{launcher.program().parent}:{os.environ['PATH']}",
+            "name": name,
+            "address": f"{HOST}:{ports[0]}",
+        }
 
     def attempt(self, line):
         return launcher.attempt("bash", "-ec", line, env=self.env, cwd=self.folder)
@@ -72,9 +82,18 @@ class Person:
         return json.loads(self.run(f"{line} --json"))
 
     def spawn(self, lines):
-        script = "\n".join(["trap 'kill -KILL 0' TERM", *lines, "wait"]).replace("0.0.0.0:9500", f"{HOST}:{self.faucet_port}")
-        options = {"env": self.env, "cwd": self.folder, "start_new_session": True, "ending": signal.SIGTERM}
-        self.shells.append(launcher.Process("bash", "-c", script, log=self.folder / "nodes.log", **options))
+        script = "\n".join(["trap 'kill -KILL 0' TERM", *lines, "wait"]).replace(
+            "0.0.0.0:9500", f"{HOST}:{self.faucet_port}"
+        )
+        options = {
+            "env": self.env,
+            "cwd": self.folder,
+            "start_new_session": True,
+            "ending": signal.SIGTERM,
+        }
+        self.shells.append(
+            launcher.Process("bash", "-c", script, log=self.folder / "nodes.log", **options)
+        )
 
     def kill(self):
         for shell in self.shells:
@@ -93,8 +112,14 @@ class Aurora:
     """The network of the book, which begins with three operators."""
 
     def __init__(self, stack):
-        self.root, self.has_proofs, self.more = Path(stack.enter_context(tempfile.TemporaryDirectory())), False, ""
-        self.ada, self.bob, self.eve, self.joe, self.user = people = [Person(self.root, name) for name in ("ada", "bob", "eve", "joe", "user")]
+        self.root, self.has_proofs, self.more = (
+            Path(stack.enter_context(tempfile.TemporaryDirectory())),
+            False,
+            "",
+        )
+        self.ada, self.bob, self.eve, self.joe, self.user = people = [
+            Person(self.root, name) for name in ("ada", "bob", "eve", "joe", "user")
+        ]
         stack.push(lambda kind, *_: self._print_logs() if kind else None)
         for person in people:
             stack.callback(person.kill)
@@ -102,11 +127,21 @@ class Aurora:
 
     def _print_logs(self):
         for log in self.root.glob("**/nodes.log"):
-            print(f"--- {log.relative_to(self.root)}", *[line for line in log.read_text().splitlines() if re.search("WARN|ERROR|^error", line)][-8:], sep="\n")
+            print(
+                f"--- {log.relative_to(self.root)}",
+                *[
+                    line
+                    for line in log.read_text().splitlines()
+                    if re.search("WARN|ERROR|^error", line)
+                ][-8:],
+                sep="\n",
+            )
 
     def found(self, accounts=""):
         page = resized(FOUNDING, 3, 3)
-        self.faucet = re.search(r"smttest1\w+", self.ada.run(command(page, "smt-node faucet new")))[0]
+        self.faucet = re.search(r"smttest1\w+", self.ada.run(command(page, "smt-node faucet new")))[
+            0
+        ]
         self.describe(page, accounts)
         self.build(page)
         self.start(page, 3)
@@ -114,14 +149,24 @@ class Aurora:
     def describe(self, page, tail=""):
         for operator in self.operators:
             operator.run(command(page, "smt-node genesis operator"))
-        text = re.search(r"```toml\n(.*?)```", page, re.S)[1].replace("smttest1…", self.faucet).replace("OLD-HASH", getattr(self, "hash", ""))
+        text = (
+            re.search(r"```toml\n(.*?)```", page, re.S)[1]
+            .replace("smttest1…", self.faucet)
+            .replace("OLD-HASH", getattr(self, "hash", ""))
+        )
         if self.has_proofs:
             # An installed smt-node has the compiled circuits beside it.
-            shutil.copytree(os.environ["SMT_TEST_CIRCUITS"], self.ada.folder / "proving-keys", ignore=shutil.ignore_patterns("*.key"))
+            shutil.copytree(
+                os.environ["SMT_TEST_CIRCUITS"],
+                self.ada.folder / "proving-keys",
+                ignore=shutil.ignore_patterns("*.key"),
+            )
             self.ada.run(command(page, "smt-node zk setup"))
         else:
             text = re.sub("verifying_key.*\n", "", text)
-        (self.ada.folder / "aurora.toml").write_text(text.replace("operators =", f"{self.more}operators =") + tail)
+        (self.ada.folder / "aurora.toml").write_text(
+            text.replace("operators =", f"{self.more}operators =") + tail
+        )
         self.share("*.operator", "aurora.toml", "proof.vk", "transfer-*.key")
 
     def share(self, *patterns):
@@ -129,31 +174,52 @@ class Aurora:
         for sender in self.operators:
             for file in [file for pattern in patterns for file in sender.folder.glob(pattern)]:
                 for receiver in set(self.operators) - {sender}:
-                    (copy := receiver.folder / file.relative_to(sender.folder)).parent.mkdir(exist_ok=True)
+                    (copy := receiver.folder / file.relative_to(sender.folder)).parent.mkdir(
+                        exist_ok=True
+                    )
                     shutil.copy(file, copy)
 
     def build(self, page):
-        summaries = [operator.run(command(page, "smt-node genesis build")) for operator in self.operators]
+        summaries = [
+            operator.run(command(page, "smt-node genesis build")) for operator in self.operators
+        ]
         hashes = {re.search(r"^genesis +(\w+)", summary, re.M)[1] for summary in summaries}
         check(len(hashes) == 1, "all operators build the same genesis")
-        self.hash, self.supply = hashes.pop(), int(re.search(r"^money +(\d+)", summaries[0], re.M)[1])
+        self.hash, self.supply = (
+            hashes.pop(),
+            int(re.search(r"^money +(\d+)", summaries[0], re.M)[1]),
+        )
 
     def start(self, page, shards):
         for operator in self.operators:
             lines = [command(page, "run()"), re.search(r"\$ (for n in .* do run .*)", page)[1]]
             faucet = command(page, "run --faucet-key")
-            lines += [faucet if self.has_proofs else faucet.replace(" --circuits proving-keys", "")] if operator is self.ada else []
+            lines += (
+                [faucet if self.has_proofs else faucet.replace(" --circuits proving-keys", "")]
+                if operator is self.ada
+                else []
+            )
             operator.run(re.search(r"\$ (for n in .* init .*)", page)[1])
             operator.spawn(lines)
-        until("all replicas serve", lambda: all(len(operator.nodes()) == shards for operator in self.operators))
+        until(
+            "all replicas serve",
+            lambda: all(len(operator.nodes()) == shards for operator in self.operators),
+        )
         urls = [url for operator in self.operators for url in operator.nodes().values()]
-        until("all nodes are ready", lambda: all(map(launcher.is_ready, [*urls, self.url])), pause=1, seconds=300)
+        until(
+            "all nodes are ready",
+            lambda: all(map(launcher.is_ready, [*urls, self.url])),
+            pause=1,
+            seconds=300,
+        )
         self.urls = {}
         for url in urls:
             info = launcher.call(url, "smt_nodeInfo")
             self.urls.setdefault(info["shard"], []).append(url)
         self.number = info["network"]
-        self.user.run(f"url={self.url} hash={self.hash}; {command(RESTART, 'smt-node network add')}")
+        self.user.run(
+            f"url={self.url} hash={self.hash}; {command(RESTART, 'smt-node network add')}"
+        )
 
     def export(self):
         """Step 1 of the book, and the move to the new folder."""
@@ -166,10 +232,17 @@ class Aurora:
             operator.folder = Path(operator.run(f"{command(RESTART, 'mkdir')}; pwd"))
 
     def urls_of(self, address):
-        return self.urls[sorted(self.urls)[int.from_bytes(address_bytes(address, PREFIX)) * len(self.urls) >> 256]]
+        return self.urls[
+            sorted(self.urls)[
+                int.from_bytes(address_bytes(address, PREFIX)) * len(self.urls) >> 256
+            ]
+        ]
 
     def account(self, address):
-        found = until(f"{address} is read", lambda: launcher.call(self.urls_of(address)[0], "smt_getAccount", {"address": address}))
+        found = until(
+            f"{address} is read",
+            lambda: launcher.call(self.urls_of(address)[0], "smt_getAccount", {"address": address}),
+        )
         return int(found["balance"]), int(found["next_seq"])
 
 
@@ -178,17 +251,45 @@ class Payer(threading.Thread):
 
     def __init__(self, net, key, payees):
         super().__init__(daemon=True)
-        self.net, self.key, self.address, self.stops = net, key, key.address(PREFIX), threading.Event()
-        self.payees, self.signed, self.receipts = [payee for payee in payees if payee != self.address], [], {}
+        self.net, self.key, self.address, self.stops = (
+            net,
+            key,
+            key.address(PREFIX),
+            threading.Event(),
+        )
+        self.payees, self.signed, self.receipts = (
+            [payee for payee in payees if payee != self.address],
+            [],
+            {},
+        )
 
     def sign(self, seq):
         payee, amount = random.choice(self.payees), random.randint(1, 1000)
-        record = Record(self.net.number, self.key.public_key, seq, Terms(address_bytes(payee, PREFIX), amount, b""), 0)
-        return {"id": record.id.hex(), "payee": payee, "amount": amount, "bytes": (record.encode() + self.key.sign(record.id)).hex()}
+        record = Record(
+            self.net.number,
+            self.key.public_key,
+            seq,
+            Terms(address_bytes(payee, PREFIX), amount, b""),
+            0,
+        )
+        return {
+            "id": record.id.hex(),
+            "payee": payee,
+            "amount": amount,
+            "bytes": (record.encode() + self.key.sign(record.id)).hex(),
+        }
 
     def submit(self, payment):
         url = random.choice(self.net.urls_of(self.address))
-        return url if launcher.call(url, "smt_submitTransaction", {"payment": payment["bytes"], "wait": "final", "timeout_ms": 2000}) else None
+        return (
+            url
+            if launcher.call(
+                url,
+                "smt_submitTransaction",
+                {"payment": payment["bytes"], "wait": "final", "timeout_ms": 2000},
+            )
+            else None
+        )
 
     def run(self):
         while not self.stops.is_set():
@@ -204,29 +305,68 @@ def pay_with_libraries(net, keys, name):
     """Python and TypeScript each pay under an idempotency key. Returns "paid" or the kind of the error for each."""
     try:
         with Connection([net.url], genesis=net.hash) as connection:
-            python = Wallet(connection, keys[0], net.user.home / "python").pay(net.faucet, 7, idempotency_key=name) and "paid"
+            python = (
+                Wallet(connection, keys[0], net.user.home / "python").pay(
+                    net.faucet, 7, idempotency_key=name
+                )
+                and "paid"
+            )
     except SmtError as error:
         python = error.kind
     script = ["node", "--experimental-websocket", Path(__file__).with_suffix(".mjs")]
-    return [python, launcher.run(*script, net.url, net.hash, keys[1].export(), net.user.home / "typescript", net.faucet, name)]
+    return [
+        python,
+        launcher.run(
+            *script,
+            net.url,
+            net.hash,
+            keys[1].export(),
+            net.user.home / "typescript",
+            net.faucet,
+            name,
+        ),
+    ]
 
 
 def disks(stack, _):
     net, keys = Aurora(stack), []
     for shard in [0, 1, 2] * 3:
-        keys.append(until("a key", lambda: (key := Key.make()) and int.from_bytes(address_bytes(key.address(PREFIX), PREFIX)) * 3 >> 256 == shard and key, pause=0))
+        keys.append(
+            until(
+                "a key",
+                lambda: (
+                    (key := Key.make())
+                    and int.from_bytes(address_bytes(key.address(PREFIX), PREFIX)) * 3 >> 256
+                    == shard
+                    and key
+                ),
+                pause=0,
+            )
+        )
     addresses, funds = [key.address(PREFIX) for key in keys], 10**9
     library_keys = [Key.make(), Key.make()]
-    net.found("[accounts]\n" + "".join(f"{key.address(PREFIX)} = {funds}\n" for key in keys + library_keys))
-    check(pay_with_libraries(net, library_keys, "first") == ["paid"] * 2, "the libraries pay on the old network")
-    old_supply, fee = net.supply, int(launcher.call(net.url, "smt_nodeInfo")["limits"]["prices"]["fee"])
+    net.found(
+        "[accounts]\n"
+        + "".join(f"{key.address(PREFIX)} = {funds}\n" for key in keys + library_keys)
+    )
+    check(
+        pay_with_libraries(net, library_keys, "first") == ["paid"] * 2,
+        "the libraries pay on the old network",
+    )
+    old_supply, fee = (
+        net.supply,
+        int(launcher.call(net.url, "smt_nodeInfo")["limits"]["prices"]["fee"]),
+    )
     payers = [Payer(net, key, addresses) for key in keys]
     for payer in payers:
         payer.start()
     time.sleep(8)
 
     # The survivor goes first, so that it lacks the last payments of its shard. Then the two other disks are lost.
-    nodes = [next((state, url) for state, url in operator.nodes().items() if url in net.urls["1"]) for operator in net.operators]
+    nodes = [
+        next((state, url) for state, url in operator.nodes().items() if url in net.urls["1"])
+        for operator in net.operators
+    ]
     pids = [int((state / "lock").read_text()) for state, _ in nodes]
     os.kill(pids[0], signal.SIGKILL)
     time.sleep(2.5)
@@ -242,16 +382,26 @@ def disks(stack, _):
     for each in payers:
         each.stops.set()
         each.join()
-    sent = net.user.attempt(f"smt-node wallet --rpc {net.urls['0'][0]} send --key-file payer.key --to {payee} --amount 77 --idempotency-key rent --json")
-    check("warning: the payee's shard 1 has signed nothing" in sent.stderr, "a wallet warns before it pays into the dead shard")
-    payer.signed = payer.signed[: int(json.loads(sent.stdout)["seq"])] + [{"id": json.loads(sent.stdout)["id"], "payee": payee, "amount": 77}]
+    sent = net.user.attempt(
+        f"smt-node wallet --rpc {net.urls['0'][0]} send --key-file payer.key --to {payee} --amount 77 --idempotency-key rent --json"
+    )
+    check(
+        "warning: the payee's shard 1 has signed nothing" in sent.stderr,
+        "a wallet warns before it pays into the dead shard",
+    )
+    payer.signed = payer.signed[: int(json.loads(sent.stdout)["seq"])] + [
+        {"id": json.loads(sent.stdout)["id"], "payee": payee, "amount": 77}
+    ]
 
     net.export()
     net.operators.pop()
     page = resized(RESTART, 3, 3)
     net.describe(page)
     refused = net.ada.attempt(command(page, "smt-node genesis build")).stderr
-    check("shard 1:" in refused and "shard 0: it has" not in refused, "the build has a doubt about the dead shard")
+    check(
+        "shard 1:" in refused and "shard 0: it has" not in refused,
+        "the build has a doubt about the dead shard",
+    )
     # Half of the users hand in their receipts.
     for each in payers[:5]:
         for id, receipt in list(each.receipts.items())[-400:]:
@@ -259,10 +409,18 @@ def disks(stack, _):
     for operator in net.operators[1:]:
         shutil.copytree(net.ada.home / "exports", operator.home / "exports", dirs_exist_ok=True)
     description = net.ada.folder / "aurora.toml"
-    newest = [max(re.findall(r"(\w{64}) is epoch (\d+)", part), key=lambda found: int(found[1]))[0] for part in refused.split("\n  shard ")[1:]]
+    newest = [
+        max(re.findall(r"(\w{64}) is epoch (\d+)", part), key=lambda found: int(found[1]))[0]
+        for part in refused.split("\n  shard ")[1:]
+    ]
     description.write_text(description.read_text() + f"headers = {json.dumps(newest)}\n")
-    if missing := re.search(r"add up to (-?\d+)", net.ada.attempt(command(page, "smt-node genesis build") + "-trial").stderr):
-        description.write_text(description.read_text() + f"adjustments = {{ {net.faucet} = {missing[1]} }}\n")
+    if missing := re.search(
+        r"add up to (-?\d+)",
+        net.ada.attempt(command(page, "smt-node genesis build") + "-trial").stderr,
+    ):
+        description.write_text(
+            description.read_text() + f"adjustments = {{ {net.faucet} = {missing[1]} }}\n"
+        )
     net.share("aurora.toml")
     old_hash = net.hash
     net.build(page)
@@ -271,9 +429,16 @@ def disks(stack, _):
 
     report = json.loads((net.ada.folder / "net/restart.json").read_text())
     shutil.copy(net.ada.folder / "net/restart.json", net.user.home)
-    print("  the report has", {name: len(value) for name, value in report.items() if isinstance(value, list)})
+    print(
+        "  the report has",
+        {name: len(value) for name, value in report.items() if isinstance(value, list)},
+    )
     accounts = {address: net.account(address) for address in addresses}
-    skipped = {(gap["payer"], seq) for gap in report["skipped"] for seq in range(gap["first"], gap["last"] + 1)}
+    skipped = {
+        (gap["payer"], seq)
+        for gap in report["skipped"]
+        for seq in range(gap["first"], gap["last"] + 1)
+    }
     expected, lost = dict.fromkeys(addresses, funds), []
     for each in payers:
         for seq, payment in enumerate(each.signed):
@@ -282,28 +447,64 @@ def disks(stack, _):
                 expected[payment["payee"]] += payment["amount"]
             elif payment["id"] in each.receipts:
                 lost.append((each, seq, payment))
-    check(expected == {address: balance for address, (balance, _) in accounts.items()}, f"each of {sum(seq for _, seq in accounts.values())} payments has run once")
+    check(
+        expected == {address: balance for address, (balance, _) in accounts.items()},
+        f"each of {sum(seq for _, seq in accounts.values())} payments has run once",
+    )
     named = {entry["id"] for entry in report["left_out"]}
-    check(all(payment["id"] in named for each, _, payment in lost if each in payers[:5]), "every payment whose receipt was handed in is in the state or in the report")
-    check(report["shards"][1]["doubt"] and all(net.urls_of(each.address) == net.urls["1"] for each, _, _ in lost), f"the report doubts the one shard that has lost {len(lost)} others")
+    check(
+        all(payment["id"] in named for each, _, payment in lost if each in payers[:5]),
+        "every payment whose receipt was handed in is in the state or in the report",
+    )
+    check(
+        report["shards"][1]["doubt"]
+        and all(net.urls_of(each.address) == net.urls["1"] for each, _, _ in lost),
+        f"the report doubts the one shard that has lost {len(lost)} others",
+    )
     check(report["payments"], "the last cut has brought back payments that no surviving cut had")
 
     def verify(each, id):
         (net.user.home / "old.receipt").write_bytes(bytes.fromhex(each.receipts[id]))
-        return net.user.attempt(f"receipt=old.receipt; {command(RESTART, 'smt-node receipt verify')}")
+        return net.user.attempt(
+            f"receipt=old.receipt; {command(RESTART, 'smt-node receipt verify')}"
+        )
 
     for each in payers:
-        counted = [payment["id"] for seq, payment in enumerate(each.signed[: accounts[each.address][1]]) if (each.address, seq) not in skipped]
-        for id in [id for id in counted if id in each.receipts][:: max(1, len(counted) // 3)] + [id for id in counted[-3:] if id in each.receipts]:
+        counted = [
+            payment["id"]
+            for seq, payment in enumerate(each.signed[: accounts[each.address][1]])
+            if (each.address, seq) not in skipped
+        ]
+        for id in [id for id in counted if id in each.receipts][:: max(1, len(counted) // 3)] + [
+            id for id in counted[-3:] if id in each.receipts
+        ]:
             if (verified := verify(each, id)).returncode != 0:
                 raise Failed(f"the receipt of a payment that counts is refused: {verified.stderr}")
-    check(all("the restart has lost it" in verify(each, payment["id"]).stderr for each, _, payment in lost[:5]), "an old receipt verifies if and only if its payment counts")
+    check(
+        all(
+            "the restart has lost it" in verify(each, payment["id"]).stderr
+            for each, _, payment in lost[:5]
+        ),
+        "an old receipt verifies if and only if its payment counts",
+    )
     check(not payers[0].submit(payers[0].signed[-2]), "a payment of the old network is refused")
-    again = net.user.attempt(f"smt-node wallet send --key-file payer.key --to {payee} --amount 77 --idempotency-key rent --json")
-    check("signed_before_restart" in again.stdout + again.stderr and net.account(payee) == accounts[payee], "a wallet does not repeat a payment of the old network")
+    again = net.user.attempt(
+        f"smt-node wallet send --key-file payer.key --to {payee} --amount 77 --idempotency-key rent --json"
+    )
+    check(
+        "signed_before_restart" in again.stdout + again.stderr
+        and net.account(payee) == accounts[payee],
+        "a wallet does not repeat a payment of the old network",
+    )
     outcomes = [pay_with_libraries(net, library_keys, name) for name in ("first", "second")]
-    check(outcomes == [["signed_before_restart"] * 2, ["paid"] * 2], f"nor do the libraries, which make new ones: {outcomes}")
-    check(all(each.submit(each.sign(accounts[each.address][1])) for each in payers), "all keys pay again, also those of the dead shard")
+    check(
+        outcomes == [["signed_before_restart"] * 2, ["paid"] * 2],
+        f"nor do the libraries, which make new ones: {outcomes}",
+    )
+    check(
+        all(each.submit(each.sign(accounts[each.address][1])) for each in payers),
+        "all keys pay again, also those of the dead shard",
+    )
 
 
 def growth(stack, options):
@@ -317,24 +518,37 @@ def growth(stack, options):
         return user.run(f"smt-node object call {words} --from {key}")
 
     def publish(words, shard):
-        out = user.run(f"smt-node object publish {programs}/{words} --from alice --yes --json --rpc {net.urls[shard][0]}")
+        out = user.run(
+            f"smt-node object publish {programs}/{words} --from alice --yes --json --rpc {net.urls[shard][0]}"
+        )
         return re.search(r"smttest1\w+", out)[0]
 
     def awaits(text, words):
-        until(f"{words} shows {text}", lambda: re.search(text, call(words)), pause=0.5, despite=Failed)
+        until(
+            f"{words} shows {text}", lambda: re.search(text, call(words)), pause=0.5, despite=Failed
+        )
 
-    alice, bob = (user.json(f"smt-node wallet new --name {name}")["address"] for name in ("alice", "bob"))
+    alice, bob = (
+        user.json(f"smt-node wallet new --name {name}")["address"] for name in ("alice", "bob")
+    )
     for name in ["alice"] * 6 + ["bob"]:
         user.run(f"smt-node wallet faucet {name}")
-    user.run(f"smt-node wallet pool create {net.ada.home}/transfer-*.key --from alice --yes --rpc {net.urls['0'][0]}")
+    user.run(
+        f"smt-node wallet pool create {net.ada.home}/transfer-*.key --from alice --yes --rpc {net.urls['0'][0]}"
+    )
     user.run("smt-node wallet shield --from alice --amount 100000")
     private = user.json("smt-node wallet private balance alice")["balance"]
-    gold, silver = publish("token.wasm Gold 1000000", "0"), publish("token.wasm Silver 1000000", "1")
+    gold, silver = (
+        publish("token.wasm Gold 1000000", "0"),
+        publish("token.wasm Silver 1000000", "1"),
+    )
     exchange = publish(f"exchange.wasm {gold} {silver}", "2")
     call(f"{gold} transfer_and_call {exchange} 10000 reserve")
     call(f"{silver} transfer_and_call {exchange} 40000 reserve")
     awaits("10000.*40000", f"{exchange} reserves")
-    paid = user.json(f"smt-node wallet send --from alice --to {bob} --amount 5 --wait snapshotted")["id"]
+    paid = user.json(f"smt-node wallet send --from alice --to {bob} --amount 5 --wait snapshotted")[
+        "id"
+    ]
     user.run(f"smt-node wallet receipt {paid} --out old.receipt")
     table = launcher.call(net.urls["0"][0], "smt_nodeInfo")["object"]
     user.run(f"smt-node object fund {table} --gas 100000 --from alice --yes")
@@ -361,31 +575,60 @@ def growth(stack, options):
     check(True, "the exchange trades between tokens in other shards")
     until("the tournament pays its prize", lambda: net.account(tournament)[0] < prize, pause=1)
     check(prize >= 1000, "a scheduled call of the old network has run")
-    check(user.json("smt-node wallet private balance alice")["balance"] == private, "a private balance is unchanged")
-    user.run(f"smt-node wallet send --from alice --to $(smt-node wallet private address bob) --amount 50000")
+    check(
+        user.json("smt-node wallet private balance alice")["balance"] == private,
+        "a private balance is unchanged",
+    )
+    user.run(
+        f"smt-node wallet send --from alice --to $(smt-node wallet private address bob) --amount 50000"
+    )
     user.run("smt-node wallet unshield --from bob --to bob --amount 1000")
     check(True, "an old note pays in private, and its money leaves the pool")
     user.run(f"smt-node object fund {table} --units 2 --gas 100000 --from alice --yes")
     call(f"{table} put new 2")
-    check([call(f"{table} get {key}").strip('"') for key in ("old", "new")] == ["1", "2"], "the table of a split shard stays at its address")
-    check(publish("counter.wasm", "1.0") not in (gold, silver, exchange, tournament), "a new object gets a new address")
+    check(
+        [call(f"{table} get {key}").strip('"') for key in ("old", "new")] == ["1", "2"],
+        "the table of a split shard stays at its address",
+    )
+    check(
+        publish("counter.wasm", "1.0") not in (gold, silver, exchange, tournament),
+        "a new object gets a new address",
+    )
     shutil.copy(net.ada.folder / "net/restart.json", user.home)
-    check("still counts" in user.run(f"receipt=old.receipt; {command(RESTART, 'smt-node receipt verify')}"), "an old receipt verifies")
+    check(
+        "still counts"
+        in user.run(f"receipt=old.receipt; {command(RESTART, 'smt-node receipt verify')}"),
+        "an old receipt verifies",
+    )
     if net.has_proofs:
         line = f"smt-node light fetch --out proof.bin && smt-node light verify proof.bin"
-        print(" ", until("a proof", lambda: user.attempt(line).returncode == 0 and user.run(line), pause=15, seconds=1800).replace("\n", "\n  "))
+        print(
+            " ",
+            until(
+                "a proof",
+                lambda: user.attempt(line).returncode == 0 and user.run(line),
+                pause=15,
+                seconds=1800,
+            ).replace("\n", "\n  "),
+        )
         check(True, "the new network is proven with its new key")
 
     for operator in net.operators:
         operator.kill()
     words = command(RESTART, "smt-node dev").split()[2:]
     with launcher.Dev(*words, cwd=net.ada.home) as copy:
-        balance = launcher.call(copy.urls[0], "smt_getAccount", {"address": address_text(address_bytes(net.faucet, PREFIX), "smtdev")})
+        balance = launcher.call(
+            copy.urls[0],
+            "smt_getAccount",
+            {"address": address_text(address_bytes(net.faucet, PREFIX), "smtdev")},
+        )
         check(int(balance["balance"]) > SUPPLY // 2, "a development copy has the old balances")
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
     parser.add_argument("test", nargs="?", choices=["disks", "growth"])
     parser.add_argument("--no-proofs", action="store_true")
     options = parser.parse_args()

@@ -15,10 +15,19 @@ __all__ = ["SmtError", "StageDead", "StageDone", "connect", "parser"]
 
 
 def parser(description):
-    options = argparse.ArgumentParser(description=description, epilog="QUEUE_KEY holds the secret key, if the queue is restricted.")
+    options = argparse.ArgumentParser(
+        description=description,
+        epilog="QUEUE_KEY holds the secret key, if the queue is restricted.",
+    )
     options.add_argument("queue", help="the address of the queue")
-    options.add_argument("--rpc", default=os.environ.get("SMT_RPC", "ws://127.0.0.1:9100"), help="endpoints, separated by commas")
-    options.add_argument("--genesis", help="the network's genesis hash; a development network needs none")
+    options.add_argument(
+        "--rpc",
+        default=os.environ.get("SMT_RPC", "ws://127.0.0.1:9100"),
+        help="endpoints, separated by commas",
+    )
+    options.add_argument(
+        "--genesis", help="the network's genesis hash; a development network needs none"
+    )
     return options
 
 

@@ -35,7 +35,12 @@ def serve(queue, lease_ms):
                 run(queue, lease, lease_ms)
         except SmtError as error:
             # After these the job is due again, or another worker has it.
-            if not error.retryable and error.kind not in ("lease_lost", "too_long", "outcome_unknown", "operation_expired"):
+            if not error.retryable and error.kind not in (
+                "lease_lost",
+                "too_long",
+                "outcome_unknown",
+                "operation_expired",
+            ):
                 raise
             logging.warning(error)
         with queue.lag().watch(failed=logging.warning) as lags:
@@ -44,7 +49,9 @@ def serve(queue, lease_ms):
 
 def main():
     arguments = parser(__doc__)
-    arguments.add_argument("--lease-ms", type=int, default=10_000, help="how long the job of a dead worker waits")
+    arguments.add_argument(
+        "--lease-ms", type=int, default=10_000, help="how long the job of a dead worker waits"
+    )
     options = arguments.parse_args()
     with connect(options) as queue:
         serve(queue, options.lease_ms)

@@ -21,7 +21,10 @@ def measure(path):
     db = sqlite3.connect(path, timeout=60, isolation_level=None)
     for line in sys.stdin:
         try:
-            db.execute("INSERT INTO readings (time, value) VALUES (?, ?)", (time.time_ns() // 10**6, int(line)))
+            db.execute(
+                "INSERT INTO readings (time, value) VALUES (?, ?)",
+                (time.time_ns() // 10**6, int(line)),
+            )
         except (ValueError, OverflowError):
             print(f"{line.strip()!r} is no whole number of 64 bits", file=sys.stderr)
 
@@ -30,11 +33,16 @@ def main(path, address, *endpoints):
     os.umask(0o077)
     db = sqlite3.connect(path, timeout=60, isolation_level=None)
     # AUTOINCREMENT never gives a number twice, even after its row is gone.
-    db.execute("CREATE TABLE IF NOT EXISTS readings (number INTEGER PRIMARY KEY AUTOINCREMENT, time, value)")
+    db.execute(
+        "CREATE TABLE IF NOT EXISTS readings (number INTEGER PRIMARY KEY AUTOINCREMENT, time, value)"
+    )
     db.execute("CREATE TABLE IF NOT EXISTS device AS SELECT ? AS secret", (Key.make().export(),))
     key = Key(*db.execute("SELECT secret FROM device").fetchone())
     device = key.address(address.rpartition("1")[0])
-    print(f"The owner admits this device with: smt-node object call {address} admit {device} true", flush=True)
+    print(
+        f"The owner admits this device with: smt-node object call {address} admit {device} true",
+        flush=True,
+    )
 
     measuring = threading.Thread(target=measure, args=[path], daemon=True)
     measuring.start()
@@ -42,7 +50,10 @@ def main(path, address, *endpoints):
         log = Sensors(connection, address, key)
         while True:
             more_come = measuring.is_alive()
-            batch = [Reading(*row) for row in db.execute("SELECT * FROM readings ORDER BY number LIMIT 100")]
+            batch = [
+                Reading(*row)
+                for row in db.execute("SELECT * FROM readings ORDER BY number LIMIT 100")
+            ]
             if not batch:
                 if not more_come:
                     return

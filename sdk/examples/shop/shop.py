@@ -26,16 +26,26 @@ def open_books(folder: Path) -> sqlite3.Connection:
     folder.mkdir(mode=0o700, parents=True, exist_ok=True)
     # Each statement is a durable transaction of its own.
     books = sqlite3.connect(folder / "shop.db", timeout=60, isolation_level=None)
-    books.execute("CREATE TABLE IF NOT EXISTS shop AS SELECT ? AS secret, NULL AS cursor", (Key.make().export(),))
-    books.execute("CREATE TABLE IF NOT EXISTS orders (name PRIMARY KEY, item, price, memo UNIQUE, payment, receipt)")
+    books.execute(
+        "CREATE TABLE IF NOT EXISTS shop AS SELECT ? AS secret, NULL AS cursor",
+        (Key.make().export(),),
+    )
+    books.execute(
+        "CREATE TABLE IF NOT EXISTS orders (name PRIMARY KEY, item, price, memo UNIQUE, payment, receipt)"
+    )
     return books
 
 
 def take_order(books: sqlite3.Connection, wallet: Wallet, name: str, item: str) -> None:
     # Nobody can guess the memo. So its payment cannot come before the order, be refunded, and count for the order after a restart.
     memo = secrets.token_hex(12).encode()
-    books.execute("INSERT OR IGNORE INTO orders VALUES (?, ?, ?, ?, NULL, NULL)", (name, item, PRICES[item], memo))
-    ordered, price, memo = books.execute("SELECT item, price, memo FROM orders WHERE name = ?", (name,)).fetchone()
+    books.execute(
+        "INSERT OR IGNORE INTO orders VALUES (?, ?, ?, ?, NULL, NULL)",
+        (name, item, PRICES[item], memo),
+    )
+    ordered, price, memo = books.execute(
+        "SELECT item, price, memo FROM orders WHERE name = ?", (name,)
+    ).fetchone()
     if ordered != item:
         sys.exit(f"the order {name} is for {ordered}; choose another name")
     print(f"smt-node wallet send --to {wallet.address()} --amount {price} --memo {memo.decode()}")
@@ -55,7 +65,12 @@ def pays_order(books: sqlite3.Connection, payment: Payment) -> bool:
     if payment.amount >= 2**63:  # More than any price, and than SQLite's integers hold.
         return False
     update = "UPDATE orders SET payment = ?, receipt = ? WHERE memo = ? AND price = ? AND (payment IS NULL OR payment = ?)"
-    return books.execute(update, (payment.id, payment.receipt, payment.memo, payment.amount, payment.id)).rowcount == 1
+    return (
+        books.execute(
+            update, (payment.id, payment.receipt, payment.memo, payment.amount, payment.id)
+        ).rowcount
+        == 1
+    )
 
 
 def refund(wallet: Wallet, payment: Payment) -> None:
@@ -64,7 +79,9 @@ def refund(wallet: Wallet, payment: Payment) -> None:
     while amount > 0 and payment.memo != REFUND:
         try:
             # The payer may be an object. Its refusal must not stop the shop, so we do not wait for its outcome.
-            wallet.pay(payment.payer, amount, REFUND, "final", idempotency_key=f"refund {payment.id}")
+            wallet.pay(
+                payment.payer, amount, REFUND, "final", idempotency_key=f"refund {payment.id}"
+            )
             return
         except SmtError as error:
             # Money from another shard is final a moment before it can be spent.
@@ -75,20 +92,39 @@ def refund(wallet: Wallet, payment: Payment) -> None:
 
 
 def list_orders(books: sqlite3.Connection, connection: Connection) -> None:
-    for name, item, receipt in books.execute("SELECT name, item, receipt FROM orders ORDER BY rowid"):
+    for name, item, receipt in books.execute(
+        "SELECT name, item, receipt FROM orders ORDER BY rowid"
+    ):
         # A stored receipt proves the payment to anybody who knows the genesis.
-        print(name, item, f"paid by {connection.verify_receipt(receipt).id}" if receipt else "unpaid")
+        print(
+            name, item, f"paid by {connection.verify_receipt(receipt).id}" if receipt else "unpaid"
+        )
 
 
 def main(arguments: list[str]) -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("--data", type=Path, default="shop-data", help="folder of the shop's key, orders and journal")
-    parser.add_argument("--rpc", default="ws://127.0.0.1:9100", help="endpoints, separated by commas")
-    parser.add_argument("--genesis", help="the network's genesis hash; only a development network works without it")
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawTextHelpFormatter
+    )
+    parser.add_argument(
+        "--data",
+        type=Path,
+        default="shop-data",
+        help="folder of the shop's key, orders and journal",
+    )
+    parser.add_argument(
+        "--rpc", default="ws://127.0.0.1:9100", help="endpoints, separated by commas"
+    )
+    parser.add_argument(
+        "--genesis", help="the network's genesis hash; only a development network works without it"
+    )
     commands = parser.add_subparsers(dest="command", required=True)
     order = commands.add_parser("order")
     order.add_argument("item", choices=PRICES)
-    order.add_argument("--name", required=True, help="names the order, so that repeating the command makes no second one")
+    order.add_argument(
+        "--name",
+        required=True,
+        help="names the order, so that repeating the command makes no second one",
+    )
     commands.add_parser("run")
     commands.add_parser("orders")
     options = parser.parse_args(arguments)

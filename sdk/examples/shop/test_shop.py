@@ -47,7 +47,11 @@ def traced(arguments, output, fatal, record):
 
     def on_call(frame, *_):
         module = frame.f_globals.get("__name__", "")
-        return on_line if module.startswith(("shop", "smt_client")) and any(word in module for word in TRACED) else None
+        return (
+            on_line
+            if module.startswith(("shop", "smt_client")) and any(word in module for word in TRACED)
+            else None
+        )
 
     with open(record or os.devnull, "w", buffering=1) as lines, open(output, "w") as sys.stdout:
         if fatal or record:
@@ -60,7 +64,12 @@ class Trial:
     """One shop, which is killed once: in `command`, before the line `fatal`."""
 
     def __init__(self, folder, flags, command=None, fatal=None):
-        self.folder, self.flags, self.command, self.fatal = folder, ["--data", str(folder / "data"), *flags], command, fatal
+        self.folder, self.flags, self.command, self.fatal = (
+            folder,
+            ["--data", str(folder / "data"), *flags],
+            command,
+            fatal,
+        )
         self.is_killed = False
         folder.mkdir()
 
@@ -71,7 +80,10 @@ class Trial:
         """Runs a command, again after the kill, to its end or until a condition holds. Returns what it has printed."""
         fatal = self.fatal if command == self.command and not self.is_killed else None
         record = self.folder / f"{command}.lines" if self.command is None else None
-        process = PROCESSES.Process(target=traced, args=([*self.flags, command, *arguments], self.folder / "output", fatal, record))
+        process = PROCESSES.Process(
+            target=traced,
+            args=([*self.flags, command, *arguments], self.folder / "output", fatal, record),
+        )
         process.start()
         deadline = time.monotonic() + SECONDS_MAX
         try:
@@ -94,7 +106,10 @@ class Trial:
 
     def play(self, connection, customer):
         *_, address, _, price, _, memo = self.do("order", "tea", "--name", "first").split()
-        first, second = (customer.pay(address, int(price), memo, "credited", timeout=SECONDS_MAX) for _ in range(2))
+        first, second = (
+            customer.pay(address, int(price), memo, "credited", timeout=SECONDS_MAX)
+            for _ in range(2)
+        )
         with contextlib.closing(connection.incoming(address)) as stream:
             arrived = [stream.next(SECONDS_MAX) for _ in range(2)]
         assert [payment.id for payment in arrived] == [first.id, second.id]
@@ -103,23 +118,43 @@ class Trial:
         orders = self.do("orders")
         assert orders == f"first tea paid by {first.id}\n", f"{self}: the orders are {orders!r}"
         account = connection.insist("smt_getAccount", {"address": address})
-        assert (account["next_seq"], account["balance"]) == ("1", price), f"{self}: the shop's account is {account}"
+        assert (account["next_seq"], account["balance"]) == ("1", price), (
+            f"{self}: the shop's account is {account}"
+        )
         return self
 
 
 def main(every="1"):
     PROCESSES.set_forkserver_preload(["shop"])
-    with tempfile.TemporaryDirectory() as scratch, Dev("--shards", 1, "--epoch-ms", 300) as network, Connection(network.urls[0]) as connection:
-        folder, flags = Path(scratch), ["--rpc", network.urls[0], "--genesis", connection.network().hash]
+    with (
+        tempfile.TemporaryDirectory() as scratch,
+        Dev("--shards", 1, "--epoch-ms", 300) as network,
+        Connection(network.urls[0]) as connection,
+    ):
+        folder, flags = (
+            Path(scratch),
+            ["--rpc", network.urls[0], "--genesis", connection.network().hash],
+        )
         customer = Wallet(connection, Key.make(), folder / "customer")
         customer.faucet(1_000_000)
         Trial(folder / "first", flags).play(connection, customer)
-        lines = [(name, line) for name in ("order", "run") for line in (folder / f"first/{name}.lines").read_text().splitlines()]
-        trials = [Trial(folder / str(at), flags, *line) for at, line in enumerate(lines[:: -int(every)])]
+        lines = [
+            (name, line)
+            for name in ("order", "run")
+            for line in (folder / f"first/{name}.lines").read_text().splitlines()
+        ]
+        trials = [
+            Trial(folder / str(at), flags, *line) for at, line in enumerate(lines[:: -int(every)])
+        ]
         with ThreadPoolExecutor(8) as pool:
-            killed = sum(trial.is_killed for trial in pool.map(lambda trial: trial.play(connection, customer), trials))
+            killed = sum(
+                trial.is_killed
+                for trial in pool.map(lambda trial: trial.play(connection, customer), trials)
+            )
     # Some lines run only if an answer is late.
-    assert killed >= 0.8 * len(trials), f"only {killed} of {len(trials)} shops have reached their line"
+    assert killed >= 0.8 * len(trials), (
+        f"only {killed} of {len(trials)} shops have reached their line"
+    )
     print(f"The shop has survived a kill at {killed} of {len(lines)} lines.")
 
 

@@ -19,7 +19,9 @@ def run(work: Coroutine[Any, Any, _T]) -> _T:
     """Blocks until a coroutine has ended. An interrupt, such as Ctrl-C, cancels it."""
     if isinstance(threading.current_thread(), _LoopThread):
         work.close()
-        raise RuntimeError("an asynchronous signer cannot make blocking calls: make `sign` a plain function")
+        raise RuntimeError(
+            "an asynchronous signer cannot make blocking calls: make `sign` a plain function"
+        )
     future = asyncio.run_coroutine_threadsafe(work, _loop())
     try:
         return future.result()
@@ -53,7 +55,9 @@ class _LoopThread(threading.Thread):
 
 
 class _Loop(asyncio.SelectorEventLoop):
-    def run_in_executor(self, executor: Any, func: Callable[..., _T], *args: Any) -> asyncio.Future[_T]:  # type: ignore[override]
+    def run_in_executor(
+        self, executor: Any, func: Callable[..., _T], *args: Any
+    ) -> asyncio.Future[_T]:  # type: ignore[override]
         """Resolves names and runs signers. Python's pools refuse work once the main thread has ended, while other threads may go on."""
         future: concurrent.futures.Future[_T] = concurrent.futures.Future()
 

@@ -28,7 +28,9 @@ _T = TypeVar("_T")
 _P = ParamSpec("_P")
 
 
-def _blocking(method: Callable[Concatenate[Any, _P], Coroutine[Any, Any, _T]]) -> Callable[Concatenate[Any, _P], _T]:
+def _blocking(
+    method: Callable[Concatenate[Any, _P], Coroutine[Any, Any, _T]],
+) -> Callable[Concatenate[Any, _P], _T]:
     """The blocking form of a method of the twin, with its signature and its documentation."""
 
     @functools.wraps(method)
@@ -130,7 +132,9 @@ class Connection:
         """An account's payments, newest first, according to the endpoint: see `AsyncConnection.history`."""
         return Stream(self._twin.history(address, timeout=timeout))
 
-    def incoming(self, address: Address, after: str | None = None, failed: Failed | None = None) -> Stream[Payment]:
+    def incoming(
+        self, address: Address, after: str | None = None, failed: Failed | None = None
+    ) -> Stream[Payment]:
         """The verified payments to an account, oldest first and for ever. Count each id once: see `AsyncConnection.incoming`."""
         return Stream(self._twin.incoming(address, after, failed))
 
@@ -141,7 +145,9 @@ class Wallet:
     `folder` is the journal, or its folder. The default is a durable `Journal()` in the user's data directory.
     """
 
-    def __init__(self, connection: Connection, key: Signer, folder: JournalLike | None = None) -> None:
+    def __init__(
+        self, connection: Connection, key: Signer, folder: JournalLike | None = None
+    ) -> None:
         self._twin = AsyncWallet(_twin_of(connection), key, folder)
 
     address = _blocking(AsyncWallet.address)
@@ -176,7 +182,9 @@ class Answer(Generic[_T]):
     if not TYPE_CHECKING:  # Type checkers would accept any attribute.
 
         def __getattr__(self, name):
-            raise AttributeError(f"an answer has no attribute {name!r}: fetch its value first, as in answer.get().{name}")
+            raise AttributeError(
+                f"an answer has no attribute {name!r}: fetch its value first, as in answer.get().{name}"
+            )
 
     def get(self, *, timeout: float | None = None) -> _T:
         """Returns the answer. It is never older than one that this connection has seen."""
@@ -190,7 +198,9 @@ class Answer(Generic[_T]):
         """The answer now and whenever it changes: see `AsyncAnswer.watch`."""
         return Stream(self._twin.watch(failed))
 
-    def watch_with(self, *others: "Answer[Any]", failed: Failed | None = None) -> Stream[tuple[Any, ...]]:
+    def watch_with(
+        self, *others: "Answer[Any]", failed: Failed | None = None
+    ) -> Stream[tuple[Any, ...]]:
         """This answer and others of the same object, as tuples that each belong to one state: see `AsyncAnswer.watch_with`."""
         if not all(isinstance(other, Answer) for other in others):
             raise invalid("`watch_with` takes the answers of getters")
@@ -203,18 +213,35 @@ class SharedObject:
     With `own_gas`, the key's own gas pays for its calls. By default the object pays. Calls with different payers may overtake each other.
     """
 
-    def __init__(self, connection: Connection, address: Address, key: Signer | None = None, *, own_gas: bool = False) -> None:
+    def __init__(
+        self,
+        connection: Connection,
+        address: Address,
+        key: Signer | None = None,
+        *,
+        own_gas: bool = False,
+    ) -> None:
         self._twin = AsyncSharedObject(_twin_of(connection), address, key, own_gas=own_gas)
 
     @property
     def object_address(self) -> Address:
         return self._twin.object_address
 
-    def ask(self, method: int, form: Form[Any], values: Sequence[Any], returns: Form[_T]) -> Answer[_T]:
+    def ask(
+        self, method: int, form: Form[Any], values: Sequence[Any], returns: Form[_T]
+    ) -> Answer[_T]:
         """Prepares a call of a method that only reads."""
         return Answer(self._twin.ask(method, form, values, returns))
 
-    def change(self, method: int, form: Form[Any], values: Sequence[Any], returns: Form[_T], *, timeout: float | None = None) -> _T:
+    def change(
+        self,
+        method: int,
+        form: Form[Any],
+        values: Sequence[Any],
+        returns: Form[_T],
+        *,
+        timeout: float | None = None,
+    ) -> _T:
         """Calls a method that may change the object. It takes effect at most once: see `AsyncSharedObject.change`."""
         return run(self._twin.change(method, form, values, returns, timeout=timeout))
 
@@ -232,17 +259,32 @@ class SharedObject:
     ) -> _T:
         """Calls a payable method. With money the call is a payment: see `AsyncSharedObject.change_paying`."""
         change = self._twin.change_paying(
-            method, form, values, returns, pay=pay, idempotency_key=idempotency_key, idempotency_period=idempotency_period, timeout=timeout
+            method,
+            form,
+            values,
+            returns,
+            pay=pay,
+            idempotency_key=idempotency_key,
+            idempotency_period=idempotency_period,
+            timeout=timeout,
         )
         return run(change)
 
-    def simulate(self, method: Callable[_P, _T], /, *values: _P.args, **options: _P.kwargs) -> Simulation[_T]:
+    def simulate(
+        self, method: Callable[_P, _T], /, *values: _P.args, **options: _P.kwargs
+    ) -> Simulation[_T]:
         """Tries a mutator of a generated client, as in `chat.simulate(chat.post, "hello")`. See `simulate_change`."""
         simulation: Simulation[_T] = StandIn(self.simulate_change).run(method, *values, **options)
         return simulation
 
     def simulate_change(
-        self, method: int, form: Form[Any], values: Sequence[Any], returns: Form[_T], *, timeout: float | None = None
+        self,
+        method: int,
+        form: Form[Any],
+        values: Sequence[Any],
+        returns: Form[_T],
+        *,
+        timeout: float | None = None,
     ) -> Simulation[_T]:
         """Tries a call of `change` as the client's key, which logs in for it. This changes nothing and costs nothing."""
         return run(self._twin.simulate_change(method, form, values, returns, timeout=timeout))
@@ -251,7 +293,9 @@ class SharedObject:
         """The operations on this object in order and without omissions, from the ordinal `start` or from now on."""
         return Stream(run(self._twin.operations(start).__aenter__()))
 
-    def events(self, name: str, form: Form[_T], start: int | None = None, failed: Failed | None = None) -> Stream[Event[_T]]:
+    def events(
+        self, name: str, form: Form[_T], start: int | None = None, failed: Failed | None = None
+    ) -> Stream[Event[_T]]:
         """The events of one name, from the ordinal `start` or from now on: see `AsyncSharedObject.events`."""
         return Stream(run(self._twin.events(name, form, start, failed).__aenter__()))
 
@@ -295,5 +339,7 @@ class Presence(Generic[_T]):
 
 def _twin_of(connection: Connection) -> AsyncConnection:
     if not isinstance(connection, Connection):
-        raise invalid("a blocking client needs a `Connection`; with an `AsyncConnection`, use the class whose name begins with Async")
+        raise invalid(
+            "a blocking client needs a `Connection`; with an `AsyncConnection`, use the class whose name begins with Async"
+        )
     return connection._twin

@@ -16,7 +16,16 @@ from dataclasses import dataclass, field
 from .endpoints import Endpoints, Wait, is_unproven
 from .error import SmtError, invalid
 from .journal import Journal, Store
-from .key import Address, Signer, account_of, address_bytes, address_text, digest, public_key_of, signature
+from .key import (
+    Address,
+    Signer,
+    account_of,
+    address_bytes,
+    address_text,
+    digest,
+    public_key_of,
+    signature,
+)
 from .network import Network
 from .reply import Reply, decimal
 
@@ -93,7 +102,9 @@ class Calls:
 
         Such a read includes every true ordinal that was seen before it, so its own replaces them, and a false one is gone.
         """
-        doubted = self._doubted[address] = self._doubted.get(address) or self._newest.pop(address, 0)
+        doubted = self._doubted[address] = self._doubted.get(address) or self._newest.pop(
+            address, 0
+        )
 
         def confirmed(news: int | SmtError) -> None:
             if self.saw(address, news) and self._doubted.get(address) == doubted:
@@ -127,8 +138,14 @@ class Calls:
                 lane = self._lanes.pop(name, None)
                 if lane is None or lane.is_stale():
                     lane = await self._new_lane(address, own_gas, wait)
-                call = _open_call(network, await _sign(signer, network, lane, target, method, arguments, fuel))
-                if store := self._journal.store(network.hash) if self._journal and is_journaled else None:
+                call = _open_call(
+                    network, await _sign(signer, network, lane, target, method, arguments, fuel)
+                )
+                if (
+                    store := self._journal.store(network.hash)
+                    if self._journal and is_journaled
+                    else None
+                ):
                     store.claim(bytes.fromhex(call.id), claims)
                     await store.add_call(call.signed)
             outcome = await self._submit(call, wait, is_in_doubt=False)
@@ -143,17 +160,39 @@ class Calls:
             raise outcome
         return outcome
 
-    async def sign_alone(self, signer: Signer, address: Address, method: int, arguments: bytes, own_gas: bool, wait: Wait) -> bytes:
+    async def sign_alone(
+        self,
+        signer: Signer,
+        address: Address,
+        method: int,
+        arguments: bytes,
+        own_gas: bool,
+        wait: Wait,
+    ) -> bytes:
         """Signs a call in a lane of its own, for somebody else to submit. The caller is `within` the `wait`."""
-        network, lane = await self._endpoints.network(wait), await self._new_lane(address, own_gas, wait)
-        return await _sign(signer, network, lane, address_bytes(address, network.prefix), method, arguments, FUEL_MAX)
+        network, lane = (
+            await self._endpoints.network(wait),
+            await self._new_lane(address, own_gas, wait),
+        )
+        return await _sign(
+            signer,
+            network,
+            lane,
+            address_bytes(address, network.prefix),
+            method,
+            arguments,
+            FUEL_MAX,
+        )
 
     async def open_calls(self, wait: Wait) -> list[OpenCall]:
         if self._journal is None:
             return []
         async with self._endpoints.within(wait):
             network = await self._endpoints.network(wait)
-            return [_open_call(network, signed) for signed in await self._journal.store(network.hash).calls()]
+            return [
+                _open_call(network, signed)
+                for signed in await self._journal.store(network.hash).calls()
+            ]
 
     async def finish_calls(self, wait: Wait) -> list[tuple[OpenCall, bytes | SmtError]]:
         if self._journal is None:
@@ -162,9 +201,17 @@ class Calls:
             async with self._endpoints.within(wait):
                 network = await self._endpoints.network(wait)
                 store = self._journal.store(network.hash)
-                claimed = {signed for signed in await store.calls() if store.claim(_id(signed[:-64]), claims)}
+                claimed = {
+                    signed
+                    for signed in await store.calls()
+                    if store.claim(_id(signed[:-64]), claims)
+                }
                 # One may have been finished just before its claim was free.
-                calls = [_open_call(network, signed) for signed in await store.calls() if signed in claimed]
+                calls = [
+                    _open_call(network, signed)
+                    for signed in await store.calls()
+                    if signed in claimed
+                ]
             outcomes = [(call, await self._submit(call, wait, is_in_doubt=True)) for call in calls]
             # Only now, so that a cancellation loses no outcome.
             for call, outcome in outcomes:
@@ -184,8 +231,18 @@ class Calls:
             except SmtError as error:
                 if _is_turned_away(error):
                     # Its caller must not repeat it blindly, because that would sign a second call on an endpoint's word.
-                    turned_away = SmtError(error.kind, error.message, False, error.details, refused=error.refused, from_node=True)
-                    is_in_doubt, error.retryable = was_in_doubt, was_in_doubt or _is_worth_waiting(error, wait)
+                    turned_away = SmtError(
+                        error.kind,
+                        error.message,
+                        False,
+                        error.details,
+                        refused=error.refused,
+                        from_node=True,
+                    )
+                    is_in_doubt, error.retryable = (
+                        was_in_doubt,
+                        was_in_doubt or _is_worth_waiting(error, wait),
+                    )
                 elif error.kind in ("rate_limited", "unreachable") and not error.refused:
                     is_in_doubt = was_in_doubt
                 raise
@@ -205,7 +262,9 @@ class Calls:
             async with endpoints.within(wait):
                 return await endpoints.repeat(attempt, wait, again)
         except SmtError as error:
-            if turned_away and (not is_in_doubt or (error.kind == "operation_expired" and not error.refused)):
+            if turned_away and (
+                not is_in_doubt or (error.kind == "operation_expired" and not error.refused)
+            ):
                 return turned_away
             is_forgotten = error.kind in FORGOTTEN and not error.refused
             if error.from_node and not error.retryable and not is_forgotten:
@@ -213,17 +272,28 @@ class Calls:
                 return error
             cause = turned_away if turned_away and error.kind == "timeout" else error
             details = {"id": call.id, "operation": call.signed.hex(), "cause": cause.kind}
-            return SmtError("outcome_unknown", f"the call is signed and may have run: {cause}", False, details, from_node=is_forgotten)
+            return SmtError(
+                "outcome_unknown",
+                f"the call is signed and may have run: {cause}",
+                False,
+                details,
+                from_node=is_forgotten,
+            )
 
     async def _new_lane(self, address: Address, own_gas: bool, wait: Wait) -> _Lane:
         async def attempt() -> float:
-            return (await self._endpoints.ask("smt_getTime", object=address)).number("time_us") / 1e6 - time.time()
+            return (await self._endpoints.ask("smt_getTime", object=address)).number(
+                "time_us"
+            ) / 1e6 - time.time()
 
         # An error here must not pass for the outcome of a call.
         ahead = await self._endpoints.repeat(attempt, wait, is_unproven)
         if ahead > AHEAD_SECONDS_MAX:
             advice = "if it is right, use another node or tell the operators"
-            raise SmtError("wrong_clock", f"this machine's clock is {ahead // 3600:.0f} hours behind the shard's time; {advice}")
+            raise SmtError(
+                "wrong_clock",
+                f"this machine's clock is {ahead // 3600:.0f} hours behind the shard's time; {advice}",
+            )
         return _Lane(secrets.randbits(64), ahead, time.time(), own_gas)
 
     def _forget_stale_lanes(self) -> None:
@@ -234,7 +304,9 @@ class Calls:
 
 def check_length(arguments: bytes) -> bytes:
     if len(arguments) > ARGUMENT_BYTES_MAX:
-        raise invalid(f"the arguments have {len(arguments)} bytes; at most {ARGUMENT_BYTES_MAX} are allowed")
+        raise invalid(
+            f"the arguments have {len(arguments)} bytes; at most {ARGUMENT_BYTES_MAX} are allowed"
+        )
     return arguments
 
 
@@ -247,14 +319,40 @@ def _is_turned_away(error: SmtError) -> bool:
 def _is_worth_waiting(error: SmtError, wait: Wait) -> bool:
     """Whether a rate is used up that recovers before the time is over."""
     seconds = (decimal(error.details.get("retry_after_ms", "")) or 0) / 1000
-    return error.kind == "rate_used_up" and not error.refused and asyncio.get_running_loop().time() + seconds < wait.end
+    return (
+        error.kind == "rate_used_up"
+        and not error.refused
+        and asyncio.get_running_loop().time() + seconds < wait.end
+    )
 
 
-async def _sign(signer: Signer, network: Network, lane: _Lane, target: bytes, method: int, arguments: bytes, fuel: int) -> bytes:
+async def _sign(
+    signer: Signer,
+    network: Network,
+    lane: _Lane,
+    target: bytes,
+    method: int,
+    arguments: bytes,
+    fuel: int,
+) -> bytes:
     caller = public_key_of(signer)
     expiry = int((time.time() + lane.ahead + CALL_SECONDS) * 1e6)
     caller_pays = lane.own_gas or target == network.registry(network.shard_of(target))
-    record = _HEAD.pack(network.number, target, caller, lane.number, lane.next, expiry, fuel, caller_pays, method, len(arguments)) + arguments
+    record = (
+        _HEAD.pack(
+            network.number,
+            target,
+            caller,
+            lane.number,
+            lane.next,
+            expiry,
+            fuel,
+            caller_pays,
+            method,
+            len(arguments),
+        )
+        + arguments
+    )
     return record + await signature(signer, caller, _id(record))
 
 
@@ -274,5 +372,10 @@ def _id(record: bytes) -> bytes:
 
 def _open_call(network: Network, signed: bytes) -> OpenCall:
     _, target, caller, _, _, expiry, _, _, method, _ = _HEAD.unpack_from(signed)
-    addresses = address_text(target, network.prefix), address_text(account_of(caller), network.prefix)
-    return OpenCall(_id(signed[:-64]).hex(), *addresses, method, signed[_HEAD.size : -64], expiry / 1e6, signed)
+    addresses = (
+        address_text(target, network.prefix),
+        address_text(account_of(caller), network.prefix),
+    )
+    return OpenCall(
+        _id(signed[:-64]).hex(), *addresses, method, signed[_HEAD.size : -64], expiry / 1e6, signed
+    )

@@ -129,12 +129,29 @@ class Channel:
         tls = _tls() if parts.scheme == "wss" else None
         try:
             # A proxy of the environment would see calls to loopback.
-            socket = await _Direct(url, ssl=tls, proxy=None, compression=None, open_timeout=OPEN_SECONDS, max_size=MESSAGE_BYTES_MAX)
+            socket = await _Direct(
+                url,
+                ssl=tls,
+                proxy=None,
+                compression=None,
+                open_timeout=OPEN_SECONDS,
+                max_size=MESSAGE_BYTES_MAX,
+            )
         except (OSError, EOFError, ValueError, WebSocketException) as error:
-            raise SmtError("unreachable", f"cannot connect to {name}: {str(error)[:200] or type(error).__name__}", True) from None
+            raise SmtError(
+                "unreachable",
+                f"cannot connect to {name}: {str(error)[:200] or type(error).__name__}",
+                True,
+            ) from None
         return Channel(socket, name, parse_uri(url).host)
 
-    async def call(self, method: str, params: dict[str, Any], subscription: Subscription | None = None, login: str | None = None) -> Any:
+    async def call(
+        self,
+        method: str,
+        params: dict[str, Any],
+        subscription: Subscription | None = None,
+        login: str | None = None,
+    ) -> Any:
         """Returns the result of a call. If it is `smt_subscribe`, the events go to `subscription`."""
         reply = await self._send(method, params, subscription, login)
         if isinstance(reply, SmtError):
@@ -170,7 +187,11 @@ class Channel:
             task.cancel()
 
     def _send(
-        self, method: str, params: dict[str, Any], subscription: Subscription | None, login: str | None = None
+        self,
+        method: str,
+        params: dict[str, Any],
+        subscription: Subscription | None,
+        login: str | None = None,
     ) -> asyncio.Future[Reply | SmtError]:
         if self.failure:
             raise copy(self.failure)
@@ -181,9 +202,16 @@ class Channel:
         except (TypeError, ValueError):
             raise invalid("the parameters cannot be written as JSON") from None
         wait_ms = params.get("timeout_ms")
-        seconds = ANSWER_SECONDS + (min(max(wait_ms, 0), WAIT_MS_MAX) if isinstance(wait_ms, int) else WAIT_MS) / 1000
-        silence = SmtError("no_answer", f"{self._name} has not answered within {seconds:.0f} seconds", True)
-        self._requests[id] = _Request(loop.create_future(), loop.call_later(seconds, self.fail, silence), subscription)
+        seconds = (
+            ANSWER_SECONDS
+            + (min(max(wait_ms, 0), WAIT_MS_MAX) if isinstance(wait_ms, int) else WAIT_MS) / 1000
+        )
+        silence = SmtError(
+            "no_answer", f"{self._name} has not answered within {seconds:.0f} seconds", True
+        )
+        self._requests[id] = _Request(
+            loop.create_future(), loop.call_later(seconds, self.fail, silence), subscription
+        )
         return self._requests[id].reply
 
     async def _write(self) -> None:
@@ -221,7 +249,11 @@ class Channel:
             self._notify(message.part("params"), len(text))
             return None if message.part("params").fields.get("more") is True else self._end_change()
         id = message.fields.get("id")
-        if type(id) is not int or id not in self._requests or not (message.has("error") or "result" in message.fields):
+        if (
+            type(id) is not int
+            or id not in self._requests
+            or not (message.has("error") or "result" in message.fields)
+        ):
             raise bad_reply("it answers no request")
         request = self._requests[id]
         # The first event may follow at once, before the subscriber runs again.
@@ -244,7 +276,9 @@ class Channel:
             subscription.answer = apply_patch(subscription.answer, patch)
             event = {"ordinal": ordinal, "answer": subscription.answer.hex()}
             # What counts is the size in memory, because a short patch can make a long answer.
-            self._notify(Reply({"subscription": id, "event": event}), len(event["answer"]) + EVENT_BYTES)
+            self._notify(
+                Reply({"subscription": id, "event": event}), len(event["answer"]) + EVENT_BYTES
+            )
 
     def _notify(self, news: Reply, size: int) -> None:
         # Events may still come after `smt_unsubscribe`.
@@ -265,7 +299,10 @@ class Channel:
             parts = [part.newest for part in whole.parts if part.newest]
             if whole.ended or len(parts) < len(whole.parts):
                 continue
-            if not whole.offer(Reply({"parts": [event.fields for event, _ in parts]}), sum(size for _, size in parts)):
+            if not whole.offer(
+                Reply({"parts": [event.fields for event, _ in parts]}),
+                sum(size for _, size in parts),
+            ):
                 self.unsubscribe(whole, "slow_reader")
 
 

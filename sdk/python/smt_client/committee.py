@@ -43,7 +43,11 @@ class Header:
         start = reader.at
         home, epoch = reader.take(9), reader.number(8)
         _predecessor, state_root = reader.take(32), reader.take(32)
-        _supply_and_clocks, time_us, _rest_of_time = reader.take(8 + 32 + 8), reader.number(8), reader.take(9)
+        _supply_and_clocks, time_us, _rest_of_time = (
+            reader.take(8 + 32 + 8),
+            reader.number(8),
+            reader.take(9),
+        )
         committee, following = int.from_bytes(reader.take(32)), int.from_bytes(reader.take(32))
         _rules, more, level = reader.take(2), reader.number(32), reader.count(LEVEL_MAX)
         need(more == 0 and level == home[4], "a header is malformed")
@@ -63,23 +67,40 @@ class Committee:
     @functools.cached_property
     def digest(self) -> bytes:
         """Its name in receipts."""
-        return digest("smt 2026-11-20 committee", self.home, little(self.since, 8), little(len(self.members), 4), *self.members)
+        return digest(
+            "smt 2026-11-20 committee",
+            self.home,
+            little(self.since, 8),
+            little(len(self.members), 4),
+            *self.members,
+        )
 
     @functools.cached_property
     def element(self) -> int:
         """Its name in headers."""
-        return poseidon_list(halves(self.digest) + [part for member in self.members for part in unpack_point(member[32:64])])
+        return poseidon_list(
+            halves(self.digest)
+            + [part for member in self.members for part in unpack_point(member[32:64])]
+        )
 
     def check_quorum(self, votes: Sequence[Vote]) -> None:
         size, signers = len(self.members), [replica for replica, _, _ in votes]
         need(len(votes) == (2 if size == 3 else 2 * size // 3 + 1), "not a quorum has signed")
         need(signers == sorted(set(signers)) and signers[-1] < size, "its signers are out of order")
         for replica, signature, signed in votes:
-            need(_has_signed(self.members[replica][:32], signed, signature), f"replica {replica} has not signed")
+            need(
+                _has_signed(self.members[replica][:32], signed, signature),
+                f"replica {replica} has not signed",
+            )
 
     def check_header(self, header: Header, signatures: Sequence[tuple[int, bytes]]) -> None:
-        need(header.home == self.home and header.epoch >= self.since, "a header is of another shard or time")
-        self.check_quorum([(replica, signature, header.digest) for replica, signature in signatures])
+        need(
+            header.home == self.home and header.epoch >= self.since,
+            "a header is of another shard or time",
+        )
+        self.check_quorum(
+            [(replica, signature, header.digest) for replica, signature in signatures]
+        )
         need(header.committee == self.element, "a header names another committee")
 
 
@@ -101,10 +122,23 @@ class HandOver:
         """Verifies that this closes `old`."""
         old.check_header(self.header, self.signatures)
         size = len(old.members)
-        replaced = [seat for seat, (before, after) in enumerate(zip(old.members, self.members)) if before != after]
-        need(len(self.members) == size and len(replaced) == 1, "a hand-over does not replace exactly one seat")
-        need(size > 3 or replaced[0] not in dict(self.signatures), "a seat has signed its own replacement")
-        need(all(len({member[at : at + 32] for member in self.members}) == size for at in (0, 32)), "two seats share a key")
+        replaced = [
+            seat
+            for seat, (before, after) in enumerate(zip(old.members, self.members))
+            if before != after
+        ]
+        need(
+            len(self.members) == size and len(replaced) == 1,
+            "a hand-over does not replace exactly one seat",
+        )
+        need(
+            size > 3 or replaced[0] not in dict(self.signatures),
+            "a seat has signed its own replacement",
+        )
+        need(
+            all(len({member[at : at + 32] for member in self.members}) == size for at in (0, 32)),
+            "two seats share a key",
+        )
         need(self.header.epoch + 1 < 2**64, "a hand-over has no next epoch")
         new = Committee(old.home, self.header.epoch + 1, self.members)
         need(new.element == self.header.next, "a hand-over has other members than its header names")
@@ -113,7 +147,9 @@ class HandOver:
 
 def read_signatures(reader: Reader) -> tuple[tuple[int, bytes], ...]:
     """The signatures that follow a header."""
-    return tuple((reader.number(1), reader.take(128)[:64]) for _ in range(reader.count(REPLICAS_MAX)))
+    return tuple(
+        (reader.number(1), reader.take(128)[:64]) for _ in range(reader.count(REPLICAS_MAX))
+    )
 
 
 def read_members(reader: Reader) -> tuple[bytes, ...]:
@@ -141,19 +177,34 @@ class Succession:
                 self._steps = steps = (*steps, (hand_over, hand_over.successor(committees[-1])))
             elif hand_over != steps[number][0]:
                 # Other replicas may have signed the same hand-over.
-                need(hand_over.successor(committees[-1]) == steps[number][1], "a hand-over contradicts one that is known")
+                need(
+                    hand_over.successor(committees[-1]) == steps[number][1],
+                    "a hand-over contradicts one that is known",
+                )
             committees.append(steps[number][1])
         return committees
 
     def closing(self, committee: Committee) -> Header | None:
         """The last header of a committee that is known to have closed."""
-        return next((hand_over.header for hand_over, _ in self._steps if hand_over.header.epoch >= committee.since), None)
+        return next(
+            (
+                hand_over.header
+                for hand_over, _ in self._steps
+                if hand_over.header.epoch >= committee.since
+            ),
+            None,
+        )
 
     def at(self, epoch: int) -> Committee:
         """The committee that signs the header of an epoch, as far as is known."""
-        return next((committee for _, committee in reversed(self._steps) if committee.since <= epoch), self._first)
+        return next(
+            (committee for _, committee in reversed(self._steps) if committee.since <= epoch),
+            self._first,
+        )
 
     def check_header(self, header: Header, signatures: Sequence[tuple[int, bytes]]) -> None:
         committee = self.at(header.epoch)
-        need(self.closing(committee) in (None, header), "the committee that signed has closed since")
+        need(
+            self.closing(committee) in (None, header), "the committee that signed has closed since"
+        )
         committee.check_header(header, signatures)

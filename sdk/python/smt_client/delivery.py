@@ -23,24 +23,41 @@ _TAKEN = {"pruned", "seq_conflict", "seq_used", "void"}
 class Delivery:
     """Gets the outcomes of `entries`. Those of `ahead` are sent along, because the others may be waiting for their seqs."""
 
-    def __init__(self, endpoints: Endpoints, evidence: Evidence, entries: Sequence[Entry], ahead: Sequence[Entry] = ()) -> None:
+    def __init__(
+        self,
+        endpoints: Endpoints,
+        evidence: Evidence,
+        entries: Sequence[Entry],
+        ahead: Sequence[Entry] = (),
+    ) -> None:
         self._endpoints, self._evidence = endpoints, evidence
         self._wanted = {entry.record.seq for entry in entries if entry.outcome is None}
         by_seq = {entry.record.seq: entry for entry in (*ahead, *entries) if entry.outcome is None}
         last = max(self._wanted, default=-1)
         self._entries = [by_seq[seq] for seq in sorted(by_seq) if seq <= last]
-        self._size = _CALLS_MAX if any(len(entry.record.terms.memo) > MEMO_BYTES_MAX for entry in self._entries) else RUN_MAX
+        self._size = (
+            _CALLS_MAX
+            if any(len(entry.record.terms.memo) > MEMO_BYTES_MAX for entry in self._entries)
+            else RUN_MAX
+        )
         #: By seq: the final payment, or None if it is proven void.
         self.proven: dict[int, Payment | None] = {}
 
     def outcomes(self) -> list[tuple[Entry, bytes]]:
         """What is proven, as the journal stores it."""
-        known = ((entry, self.proven[entry.record.seq]) for entry in self._entries if entry.record.seq in self.proven)
+        known = (
+            (entry, self.proven[entry.record.seq])
+            for entry in self._entries
+            if entry.record.seq in self.proven
+        )
         return [(entry, payment.receipt if payment else VOID) for entry, payment in known]
 
     async def attempt(self) -> None:
         """Submits the payments without an outcome once. Unless all wanted ones have one then, it raises why one has not."""
-        pending, size = [entry for entry in self._entries if entry.record.seq not in self.proven], self._size
+        pending, size = (
+            [entry for entry in self._entries if entry.record.seq not in self.proven],
+            self._size,
+        )
         errors: dict[int, SmtError] = {}
         for part in (pending[at : at + size] for at in range(0, len(pending), size)):
             if not await self._verify(part, await self._submit(part), errors):
@@ -52,11 +69,22 @@ class Delivery:
         """Makes one call, and returns what the endpoint says about each payment."""
         try:
             if len(part) == 1:
-                return [await self._endpoints.ask("smt_submitTransaction", payment=part[0].signed.hex(), wait="final")]
-            reply = await self._endpoints.ask("smt_submitTransactions", payments=[entry.signed.hex() for entry in part], wait="final")
+                return [
+                    await self._endpoints.ask(
+                        "smt_submitTransaction", payment=part[0].signed.hex(), wait="final"
+                    )
+                ]
+            reply = await self._endpoints.ask(
+                "smt_submitTransactions",
+                payments=[entry.signed.hex() for entry in part],
+                wait="final",
+            )
             if len(outcomes := reply.parts("outcomes")) != len(part):
                 raise bad_reply("it has not one outcome for each payment")
-            return [outcome.error() if outcome.has("error") else outcome.part("result") for outcome in outcomes]
+            return [
+                outcome.error() if outcome.has("error") else outcome.part("result")
+                for outcome in outcomes
+            ]
         except SmtError as error:
             if not is_unproven(error):
                 raise
@@ -64,12 +92,19 @@ class Delivery:
                 self._size = max(len(part) // 2, _PART_MIN)
             return [error] * len(part)
 
-    async def _verify(self, part: Sequence[Entry], replies: Sequence[Reply | SmtError], errors: dict[int, SmtError]) -> bool:
+    async def _verify(
+        self,
+        part: Sequence[Entry],
+        replies: Sequence[Reply | SmtError],
+        errors: dict[int, SmtError],
+    ) -> bool:
         """Notes the outcome or the error of each payment. Returns whether it is worth submitting later ones."""
         is_doubted = is_stuck = False
         # A reply without a receipt costs more requests, which end at the first failure. Newer payments are likelier to have a proof.
         for entry, reply in zip(reversed(part), reversed(replies)):
-            needs_proof = reply.kind in _TAKEN if isinstance(reply, SmtError) else not reply.has("receipt")
+            needs_proof = (
+                reply.kind in _TAKEN if isinstance(reply, SmtError) else not reply.has("receipt")
+            )
             if needs_proof and is_doubted:
                 continue
             try:

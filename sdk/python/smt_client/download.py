@@ -17,7 +17,10 @@ class Downloads:
         """The unverified file that belongs to a reply of `smt_getGenesis`."""
         if reply.has("file"):
             return reply.hex("file")
-        if not isinstance(length := reply.fields.get("file_bytes"), int) or length > _GENESIS_BYTES_MAX:
+        if (
+            not isinstance(length := reply.fields.get("file_bytes"), int)
+            or length > _GENESIS_BYTES_MAX
+        ):
             return None
         name, begun = (reply.fields.get("hash"), length), self._begun.get(endpoint)
         parts = begun[1] if begun and begun[0] == name else {}

@@ -9,7 +9,15 @@ import os
 import random
 import re
 import weakref
-from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Coroutine, Hashable, Sequence
+from collections.abc import (
+    AsyncGenerator,
+    AsyncIterator,
+    Awaitable,
+    Callable,
+    Coroutine,
+    Hashable,
+    Sequence,
+)
 from typing import Any, TypeVar
 
 from websockets.exceptions import InvalidURI
@@ -69,9 +77,17 @@ class Wait:
 
     def _error(self) -> SmtError:
         cause = self.cause
-        if cause and cause.kind in (OUT_OF_DATE if cause.from_node else ("unreachable", "wrong_network")):
-            return SmtError(cause.kind, cause.message, True, cause.details, from_node=cause.from_node)
-        return SmtError("timeout", f"no result within {self.seconds:g} seconds" + (f": {cause}" if cause else ""), True)
+        if cause and cause.kind in (
+            OUT_OF_DATE if cause.from_node else ("unreachable", "wrong_network")
+        ):
+            return SmtError(
+                cause.kind, cause.message, True, cause.details, from_node=cause.from_node
+            )
+        return SmtError(
+            "timeout",
+            f"no result within {self.seconds:g} seconds" + (f": {cause}" if cause else ""),
+            True,
+        )
 
 
 class Session:
@@ -86,7 +102,9 @@ class Session:
         self.unfit: set[int] = set()
         self.timeouts: set[asyncio.Timeout] = set()
         self._spawned: set[asyncio.Task[None]] = set()
-        self._locks: weakref.WeakValueDictionary[Hashable, asyncio.Lock] = weakref.WeakValueDictionary()
+        self._locks: weakref.WeakValueDictionary[Hashable, asyncio.Lock] = (
+            weakref.WeakValueDictionary()
+        )
 
     @property
     def turn(self) -> int:
@@ -126,9 +144,16 @@ class Session:
 class Endpoints:
     """The transport under a connection."""
 
-    def __init__(self, urls: str | Sequence[str], genesis: str | None, genesis_file: bytes | None) -> None:
-        self.urls = [_websocket_url(url) for url in (urls if isinstance(urls, list | tuple) and urls else [urls])]
-        if genesis is not None and not (isinstance(genesis, str) and re.fullmatch("(0x)?[0-9a-fA-F]{64}", genesis)):
+    def __init__(
+        self, urls: str | Sequence[str], genesis: str | None, genesis_file: bytes | None
+    ) -> None:
+        self.urls = [
+            _websocket_url(url)
+            for url in (urls if isinstance(urls, list | tuple) and urls else [urls])
+        ]
+        if genesis is not None and not (
+            isinstance(genesis, str) and re.fullmatch("(0x)?[0-9a-fA-F]{64}", genesis)
+        ):
             raise invalid("`genesis` is the network's genesis hash: 64 hex digits")
         if genesis_file is not None and not isinstance(genesis_file, bytes):
             raise invalid("`genesis_file` is the content of the genesis file, as bytes")
@@ -199,7 +224,12 @@ class Endpoints:
         """The same, for a result that is a JSON object."""
         return Reply(await self.call(method, params, signer))
 
-    async def repeat(self, attempt: Callable[[], Awaitable[_T]], wait: Wait, again: Callable[[SmtError], bool] = is_passing) -> _T:
+    async def repeat(
+        self,
+        attempt: Callable[[], Awaitable[_T]],
+        wait: Wait,
+        again: Callable[[SmtError], bool] = is_passing,
+    ) -> _T:
         """Repeats an attempt while it fails with errors that `again` accepts. The caller is `within` the same `wait`."""
         retry = Retry(self)
         while True:
@@ -209,14 +239,26 @@ class Endpoints:
                 if is_closed(error) or not again(error):
                     raise
                 # That one endpoint is down says less than that another one has a foreign genesis.
-                if not (error.kind == "unreachable" and wait.cause and wait.cause.kind == "wrong_network"):
+                if not (
+                    error.kind == "unreachable"
+                    and wait.cause
+                    and wait.cause.kind == "wrong_network"
+                ):
                     wait.cause = error
                 await retry.rest(error)
             else:
                 wait.cause = None
                 return result
 
-    async def insist(self, read: Callable[[Reply], _T], wait: Wait, method: str, signer: Signer | None = None, /, **params: Any) -> _T:
+    async def insist(
+        self,
+        read: Callable[[Reply], _T],
+        wait: Wait,
+        method: str,
+        signer: Signer | None = None,
+        /,
+        **params: Any,
+    ) -> _T:
         """Repeats a call until `read` accepts its result, or its error is definite."""
 
         async def attempt() -> _T:
@@ -228,12 +270,20 @@ class Endpoints:
         """The verified network. Nothing is signed or verified without it."""
         if self._network is None:
             async with self.session().lock("genesis"):
-                self._network = self._network or await self.repeat(self._fetch_network, wait, is_unproven)
-                self._identity = {"genesis_hash": self._network.hash, "network": self._network.number}
+                self._network = self._network or await self.repeat(
+                    self._fetch_network, wait, is_unproven
+                )
+                self._identity = {
+                    "genesis_hash": self._network.hash,
+                    "network": self._network.number,
+                }
         return self._network
 
     async def subscribe(
-        self, request: Callable[[], Awaitable[list[dict[str, Any]]]], read: Callable[[Reply], _T], reader: Reader | None = None
+        self,
+        request: Callable[[], Awaitable[list[dict[str, Any]]]],
+        read: Callable[[Reply], _T],
+        reader: Reader | None = None,
     ) -> AsyncGenerator[_T | SmtError, None]:
         """Yields the events of a topic across lost connections, and an error for each half minute in which no endpoint has a recent state.
 
@@ -243,11 +293,17 @@ class Endpoints:
         retry, report_at, clock = Retry(self), None, asyncio.get_running_loop().time
         while True:
             try:
-                topics, channel, subscription = await request(), await self.channel(), Subscription()
+                topics, channel, subscription = (
+                    await request(),
+                    await self.channel(),
+                    Subscription(),
+                )
                 parts = [Part(subscription) for _ in topics] if len(topics) > 1 else [subscription]
                 try:
                     for params, part in zip(topics, parts, strict=True):
-                        await (reader or self.reader(None)).call(channel, "smt_subscribe", params, part)
+                        await (reader or self.reader(None)).call(
+                            channel, "smt_subscribe", params, part
+                        )
                     while event := await subscription.next():
                         if self._is_closed:
                             raise _closed()
@@ -271,7 +327,9 @@ class Endpoints:
         """Goes on to the next endpoint, unless that has happened since `turn` or there is no other."""
         session = self.session()
         if session.turn == turn and session.channel and len(self.urls) > 1:
-            session.channel.fail(SmtError("disconnected", "the connection has gone on to its next endpoint", True))
+            session.channel.fail(
+                SmtError("disconnected", "the connection has gone on to its next endpoint", True)
+            )
 
     async def _open(self, session: Session) -> Channel | SmtError:
         channel = None
@@ -282,7 +340,11 @@ class Endpoints:
             return channel
         except SmtError as error:
             session.move_to(session.turn + 1)
-            return SmtError("unreachable", f"the endpoint does not serve: {error}", True) if error.from_node else error
+            return (
+                SmtError("unreachable", f"the endpoint does not serve: {error}", True)
+                if error.from_node
+                else error
+            )
         finally:
             if channel and channel is not session.channel:
                 channel.fail(_closed())
@@ -299,8 +361,14 @@ class Endpoints:
             session.unfit.clear()
 
     def _foreign(self, session: Session, turn: int) -> SmtError:
-        wanted = "the one that `genesis` names" if self._genesis else "the one that this connection has met first: make a new connection"
-        return self._unfit(session, turn, "wrong_network", f"the endpoint belongs to another network than {wanted}")
+        wanted = (
+            "the one that `genesis` names"
+            if self._genesis
+            else "the one that this connection has met first: make a new connection"
+        )
+        return self._unfit(
+            session, turn, "wrong_network", f"the endpoint belongs to another network than {wanted}"
+        )
 
     def _unfit(self, session: Session, turn: int, kind: str, message: str) -> SmtError:
         """Leaves an endpoint. The error is retryable while some other one has not had its turn."""
@@ -313,7 +381,10 @@ class Endpoints:
     async def _fetch_network(self) -> Network:
         session, channel = self.session(), await self.channel()
         turn, reply = session.turn, Reply(await channel.call("smt_getGenesis", {}))
-        if (file := self._file or await self._downloads.finish(turn % len(self.urls), channel, reply)) is None:
+        if (
+            file := self._file
+            or await self._downloads.finish(turn % len(self.urls), channel, reply)
+        ) is None:
             advice = "the endpoint does not send the genesis file: pass its bytes as `genesis_file`"
             raise self._unfit(session, turn, "no_genesis", advice)
         try:
@@ -346,7 +417,9 @@ class Retry:
         if error.kind in ELSEWHERE or not error.retryable or self._failures % FAILURES_MAX == 0:
             self._endpoints.leave(self._turn)
         asked = (decimal(error.details.get("retry_after_ms", "")) or 0) / 1000
-        await asyncio.sleep(min(max(asked, self._pause * random.uniform(0.5, 1.5)), PAUSE_SECONDS_MAX))
+        await asyncio.sleep(
+            min(max(asked, self._pause * random.uniform(0.5, 1.5)), PAUSE_SECONDS_MAX)
+        )
         self._pause = min(1.5 * self._pause, PAUSE_SECONDS_MAX)
         self._turn = self._endpoints.session().turn
 
@@ -378,4 +451,6 @@ def _websocket_url(url: object) -> str:
     with contextlib.suppress(InvalidURI, ValueError):
         if isinstance(url, str) and parse_uri(url := re.sub("^http", "ws", url)):
             return url
-    raise invalid("an endpoint is a URL with ws, wss, http or https, and a connection needs at least one")
+    raise invalid(
+        "an endpoint is a URL with ws, wss, http or https, and a connection needs at least one"
+    )

@@ -34,7 +34,9 @@ class SmtError(Exception):
 
     def __str__(self) -> str:
         """Escapes what could forge lines on a terminal: endpoints and programs choose these texts."""
-        return _UNPRINTABLE.sub(lambda found: ascii(found[0])[1:-1], f"{self.message} ({self.kind})")
+        return _UNPRINTABLE.sub(
+            lambda found: ascii(found[0])[1:-1], f"{self.message} ({self.kind})"
+        )
 
 
 def bad_reply(why: str) -> SmtError:

@@ -39,19 +39,28 @@ async def receipt(endpoints: Endpoints, network: Network, id: str) -> Payment:
     return payment
 
 
-async def object_payment(endpoints: Endpoints, network: Network, id: str, payee: Address) -> Payment:
+async def object_payment(
+    endpoints: Endpoints, network: Network, id: str, payee: Address
+) -> Payment:
     """The payment of an object with exactly this id, once it has arrived in the payee's shard."""
     shown = (await endpoints.ask("smt_getHistoryReceipt", id=id, address=payee)).hex("receipt")
     with _from_endpoint():
         payment = history_receipt.verify(network, shown, address_bytes(payee, network.prefix))
         need(payment.id == id, "it is for another payment")
-        need(payment.answer is None and payment.refusal is None and payment.payer != payee, "it is of a reply or of fees")
+        need(
+            payment.answer is None and payment.refusal is None and payment.payer != payee,
+            "it is of a reply or of fees",
+        )
     return payment
 
 
 async def reply_to(endpoints: Endpoints, network: Network, payment: Payment) -> Payment:
     """An object's only reply to a payment. The endpoint's other fields repeat what the receipt has, without proof."""
-    shown = (await endpoints.ask("smt_getOutcome", id=payment.id, object=payment.payee, timeout_ms=_OUTCOME_WAIT_MS)).hex("receipt")
+    shown = (
+        await endpoints.ask(
+            "smt_getOutcome", id=payment.id, object=payment.payee, timeout_ms=_OUTCOME_WAIT_MS
+        )
+    ).hex("receipt")
     with _from_endpoint():
         return verify_reply(network, payment, shown)
 
@@ -61,15 +70,25 @@ def verify_reply(network: Network, payment: Payment, receipt: bytes) -> Payment:
     reply = history_receipt.verify(network, receipt, address_bytes(payment.payee, network.prefix))
     id = digest("smt 2026-12-22 object payment", bytes.fromhex(payment.id)).hex()
     is_reply = reply.answer is not None or reply.refusal is not None
-    need(is_reply and (reply.id, reply.payer, reply.payee) == (id, payment.payee, payment.payer), "it is the outcome of another payment")
+    need(
+        is_reply and (reply.id, reply.payer, reply.payee) == (id, payment.payee, payment.payer),
+        "it is the outcome of another payment",
+    )
     return reply
 
 
 class Evidence:
     """The proofs about one account. The hand-overs that they rest on are kept in the journal, so a closed committee stays closed."""
 
-    def __init__(self, endpoints: Endpoints, network: Network, store: Store, account: bytes) -> None:
-        self._endpoints, self._network, self._store, self._account = endpoints, network, store, account
+    def __init__(
+        self, endpoints: Endpoints, network: Network, store: Store, account: bytes
+    ) -> None:
+        self._endpoints, self._network, self._store, self._account = (
+            endpoints,
+            network,
+            store,
+            account,
+        )
         self._shard = network.shard_of(account)
         self._succession = network.succession(self._shard)
         #: How many hand-overs the journal is known to have.
@@ -81,7 +100,9 @@ class Evidence:
         try:
             self._succession.follow([_hand_over(encoding) for encoding in stored])
         except Unproven as error:
-            raise SmtError("store", f"the journal has a hand-over that does not verify: {error}") from None
+            raise SmtError(
+                "store", f"the journal has a hand-over that does not verify: {error}"
+            ) from None
         self._stored = len(stored)
 
     async def receipt(self, entry: Entry, reply: Reply | None = None) -> Payment:
@@ -104,28 +125,48 @@ class Evidence:
                 next_seq, header = await self._account_proof()
         except (SmtError, TimeoutError):
             return False
-        return next_seq <= seq and time.time() - header.time_us / 1e6 <= _PROOF_AGE_SECONDS_MAX + 2 * self._network.epoch_ms / 1000
+        return (
+            next_seq <= seq
+            and time.time() - header.time_us / 1e6
+            <= _PROOF_AGE_SECONDS_MAX + 2 * self._network.epoch_ms / 1000
+        )
 
     async def epoch(self) -> int:
         """An epoch of the account's shard that has passed."""
-        reply = await self._endpoints.ask("smt_getProof", address=address_text(self._account, self._network.prefix))
+        reply = await self._endpoints.ask(
+            "smt_getProof", address=address_text(self._account, self._network.prefix)
+        )
         with _from_endpoint():
             return (await self._certified(reply)).epoch
 
     async def receipts(self, before: int, limit: int) -> list[Payment]:
         """The payments at consecutive seqs, from `before - 1` downwards. An empty list proves that this first seq is void."""
         address = address_text(self._account, self._network.prefix)
-        reply = await self._endpoints.ask("smt_getPayerReceipts", address=address, before=str(before), limit=limit)
+        reply = await self._endpoints.ask(
+            "smt_getPayerReceipts", address=address, before=str(before), limit=limit
+        )
         try:
             found = [self._network.verify_receipt(text) for text in reply.texts("receipts")[:limit]]
         except SmtError as error:
             raise bad_reply(error.message) from None
         with _from_endpoint():
-            fits = (paid.signed and (paid.payer, paid.seq) == (address, before - 1 - at) for at, paid in enumerate(found))
+            fits = (
+                paid.signed and (paid.payer, paid.seq) == (address, before - 1 - at)
+                for at, paid in enumerate(found)
+            )
             need(all(fits), "a receipt is of another seq")
             if not found:
-                header, proof = await self._certified(reply.part("void")), reply.part("void").hex("proof")
-                need(proofs.consumer(proof, header.state_root, header.epoch, self._account, before - 1) is None, "it withholds a receipt")
+                header, proof = (
+                    await self._certified(reply.part("void")),
+                    reply.part("void").hex("proof"),
+                )
+                need(
+                    proofs.consumer(
+                        proof, header.state_root, header.epoch, self._account, before - 1
+                    )
+                    is None,
+                    "it withholds a receipt",
+                )
         await self._remember()
         return found
 
@@ -134,28 +175,45 @@ class Evidence:
         reply = await self._endpoints.ask("smt_getSeqProof", id=known)
         with _from_endpoint():
             header = await self._certified(reply)
-            return proofs.consumer(reply.hex("proof"), header.state_root, header.epoch, self._account, seq)
+            return proofs.consumer(
+                reply.hex("proof"), header.state_root, header.epoch, self._account, seq
+            )
 
     async def _account_proof(self) -> tuple[int, Header]:
         """The account's next seq, and the certified header of that state."""
-        reply = await self._endpoints.ask("smt_getProof", address=address_text(self._account, self._network.prefix))
+        reply = await self._endpoints.ask(
+            "smt_getProof", address=address_text(self._account, self._network.prefix)
+        )
         with _from_endpoint():
             header = await self._certified(reply)
-            return proofs.next_seq(reply.hex("proof"), header.state_root, self._account, self._network.level), header
+            return proofs.next_seq(
+                reply.hex("proof"), header.state_root, self._account, self._network.level
+            ), header
 
     async def _certified(self, reply: Reply) -> Header:
         header = Header.read(reader := Reader(reply.hex("header")))
         reader.end()
-        signatures = [(signature.count("replica"), signature.hex("ed25519", 64)) for signature in reply.parts("signatures")]
+        signatures = [
+            (signature.count("replica"), signature.hex("ed25519", 64))
+            for signature in reply.parts("signatures")
+        ]
         if header.committee != self._succession.at(header.epoch).element:
-            shown = (await self._endpoints.ask("smt_getHandOvers", shard=self._network.shard_word(self._shard))).texts("hand_overs")
-            self._succession.follow([_hand_over(unhex(text) or b"") for text in shown[:HAND_OVERS_MAX]])
+            shown = (
+                await self._endpoints.ask(
+                    "smt_getHandOvers", shard=self._network.shard_word(self._shard)
+                )
+            ).texts("hand_overs")
+            self._succession.follow(
+                [_hand_over(unhex(text) or b"") for text in shown[:HAND_OVERS_MAX]]
+            )
             await self._remember()
         self._succession.check_header(header, signatures)
         return header
 
     async def _remember(self) -> None:
-        for number, hand_over in enumerate(self._succession.hand_overs[self._stored :], self._stored):
+        for number, hand_over in enumerate(
+            self._succession.hand_overs[self._stored :], self._stored
+        ):
             await self._store.add_hand_over(self._shard, number, hand_over.encoding)
             self._stored = number + 1
 

@@ -30,7 +30,10 @@ class Form(Generic[_T]):
         try:
             return self.read(cbor2.loads(data, semantic_decoders=_NoTags()), prefix)
         except (SmtError, cbor2.CBORError, ValueError, RecursionError) as error:
-            raise SmtError("unexpected_answer", f"the value is of another type; is this client that of the program? {error}") from error
+            raise SmtError(
+                "unexpected_answer",
+                f"the value is of another type; is this client that of the program? {error}",
+            ) from error
 
 
 class _NoTags(dict[int, Any]):
@@ -48,7 +51,9 @@ def _described(value: Any) -> str:
 
 def _no_variant(value: Any, names: Sequence[str]) -> SmtError:
     """Shows no more than a word, because the value may be a secret in the wrong place."""
-    shown = repr(value) if isinstance(value, (str, int)) and len(str(value)) < 32 else _described(value)
+    shown = (
+        repr(value) if isinstance(value, (str, int)) and len(str(value)) < 32 else _described(value)
+    )
     return invalid(f"one of {', '.join(names)} is needed, not {shown}")
 
 
@@ -59,11 +64,17 @@ def _need(value: Any, fits: builtins.bool, what: str) -> Any:
 
 
 def _plain(fits: Callable[[Any], builtins.bool], what: str) -> Form[Any]:
-    return Form(lambda value, _: cbor2.dumps(_need(value, fits(value), what)), lambda value, _: _need(value, fits(value), what))
+    return Form(
+        lambda value, _: cbor2.dumps(_need(value, fits(value), what)),
+        lambda value, _: _need(value, fits(value), what),
+    )
 
 
 def _integer(low: int, end: int) -> Form[int]:
-    return _plain(lambda value: type(value) is int and low <= value < end, f"a whole number from {low} to {end - 1}")
+    return _plain(
+        lambda value: type(value) is int and low <= value < end,
+        f"a whole number from {low} to {end - 1}",
+    )
 
 
 def _wide(low: int) -> Form[int]:
@@ -71,10 +82,18 @@ def _wide(low: int) -> Form[int]:
     check = _integer(low, low + 2**128).read
 
     def write(value: Any, prefix: str) -> builtins.bytes:
-        return cbor2.dumps(value if -(2**64) <= check(value, prefix) < 2**64 else value.to_bytes(16, signed=low < 0))
+        return cbor2.dumps(
+            value
+            if -(2**64) <= check(value, prefix) < 2**64
+            else value.to_bytes(16, signed=low < 0)
+        )
 
     def read(value: Any, prefix: str) -> int:
-        return int.from_bytes(value, signed=low < 0) if isinstance(value, builtins.bytes) and len(value) == 16 else check(value, prefix)
+        return (
+            int.from_bytes(value, signed=low < 0)
+            if isinstance(value, builtins.bytes) and len(value) == 16
+            else check(value, prefix)
+        )
 
     return Form(write, read)
 
@@ -83,7 +102,11 @@ def byte_array(length: int | None) -> Form[builtins.bytes]:
     """Bytes of a fixed length, or of any."""
 
     def check(value: Any, _: str) -> builtins.bytes:
-        data = builtins.bytes(_need(value, isinstance(value, (builtins.bytes, bytearray, memoryview)), "a byte string"))
+        data = builtins.bytes(
+            _need(
+                value, isinstance(value, (builtins.bytes, bytearray, memoryview)), "a byte string"
+            )
+        )
         _need(value, length in (None, len(data)), f"a string of {length} bytes")
         return data
 
@@ -131,29 +154,41 @@ u128, i128 = _wide(0), _wide(-(2**127))
 f64: Form[float] = Form(_float, lambda value, _: _need(value, isinstance(value, float), "a float"))
 f32: Form[float] = Form(_single, f64.read)
 address: Form[Address] = Form(
-    lambda value, prefix: cbor2.dumps(address_bytes(_need(value, isinstance(value, str), "an address"), prefix)),
-    lambda value, prefix: address_text(_need(value, len(bytes.read(value, prefix)) == 32, "an address"), prefix),
+    lambda value, prefix: cbor2.dumps(
+        address_bytes(_need(value, isinstance(value, str), "an address"), prefix)
+    ),
+    lambda value, prefix: address_text(
+        _need(value, len(bytes.read(value, prefix)) == 32, "an address"), prefix
+    ),
 )
 
 
 def option(of: Form[_T]) -> Form[_T | None]:
     return Form(
-        lambda value, prefix: unit.write(value, prefix) if value is None else of.write(value, prefix),
+        lambda value, prefix: (
+            unit.write(value, prefix) if value is None else of.write(value, prefix)
+        ),
         lambda value, prefix: None if value is None else of.read(value, prefix),
     )
 
 
 def list(of: Form[_T], length: int | None = None) -> Form[builtins.list[_T]]:
     return Form(
-        lambda values, prefix: _array([of.write(value, prefix) for value in _items(values, length)]),
+        lambda values, prefix: _array(
+            [of.write(value, prefix) for value in _items(values, length)]
+        ),
         lambda values, prefix: [of.read(value, prefix) for value in _items(values, length)],
     )
 
 
 def tuple(*of: Form[Any]) -> Form[builtins.tuple[Any, ...]]:
     return Form(
-        lambda values, prefix: _array([form.write(value, prefix) for form, value in zip(of, _items(values, len(of)))]),
-        lambda values, prefix: builtins.tuple(form.read(value, prefix) for form, value in zip(of, _items(values, len(of)))),
+        lambda values, prefix: _array(
+            [form.write(value, prefix) for form, value in zip(of, _items(values, len(of)))]
+        ),
+        lambda values, prefix: builtins.tuple(
+            form.read(value, prefix) for form, value in zip(of, _items(values, len(of)))
+        ),
     )
 
 
@@ -170,7 +205,9 @@ def set(of: Form[_T]) -> Form[builtins.set[_T]]:
 def map(key: Form[_Key], of: Form[_T]) -> Form[dict[_Key, _T]]:
     pairs = list(tuple(key, of))
     return Form(
-        lambda value, prefix: pairs.write([*_need(value, isinstance(value, dict), "a dict").items()], prefix),
+        lambda value, prefix: pairs.write(
+            [*_need(value, isinstance(value, dict), "a dict").items()], prefix
+        ),
         lambda values, prefix: dict(pairs.read(values, prefix)),
     )
 
@@ -185,7 +222,9 @@ def record(kind: type[_T], *of: Form[Any]) -> Form[_T]:
     fields = tuple(*of)
     return Form(
         lambda value, prefix: fields.write(_fields(kind, value), prefix),
-        lambda values, prefix: kind(*fields.read((_items(values) + [None] * len(of))[: len(of)], prefix)),
+        lambda values, prefix: kind(
+            *fields.read((_items(values) + [None] * len(of))[: len(of)], prefix)
+        ),
     )
 
 
@@ -210,14 +249,20 @@ def choice(*cases: _Word) -> Form[_Word | Literal["unknown"]]:
     return Form(write, read)
 
 
-def variants(*cases: builtins.tuple[type[Any], Sequence[Form[Any]]], unknown: type[Any]) -> Form[Any]:
+def variants(
+    *cases: builtins.tuple[type[Any], Sequence[Form[Any]]], unknown: type[Any]
+) -> Form[Any]:
     """An enum with fields: each variant's dataclass, and the forms of its fields. A variant of a newer writer is read as `unknown()`."""
     records = [record(kind, *of) for kind, of in cases]
 
     def write(value: Any, prefix: str) -> builtins.bytes:
         for place, (kind, of) in enumerate(cases):
             if isinstance(value, kind):
-                return tuple(u32, *of).write([place, *_fields(kind, value)], prefix) if of else u32.write(place, prefix)
+                return (
+                    tuple(u32, *of).write([place, *_fields(kind, value)], prefix)
+                    if of
+                    else u32.write(place, prefix)
+                )
         raise _no_variant(value, [kind.__name__ for kind, _ in cases])
 
     def read(value: Any, prefix: str) -> Any:

@@ -39,9 +39,14 @@ class Simulation(Generic[_T]):
 
 
 def read_gas(reply: Reply) -> Gas:
-    return Gas(reply.address("sponsor"), *map(reply.number, ("balance", "kept", "member_rate", "guests_rate")))
+    return Gas(
+        reply.address("sponsor"),
+        *map(reply.number, ("balance", "kept", "member_rate", "guests_rate")),
+    )
 
 
 def read_simulation(reply: Reply) -> Simulation[bytes]:
     answer, error = (None, reply.error()) if reply.has("error") else (reply.hex("answer"), None)
-    return Simulation(answer, error, reply.number("fuel"), reply.number("gas"), reply.number("price", 0))
+    return Simulation(
+        answer, error, reply.number("fuel"), reply.number("gas"), reply.number("price", 0)
+    )

@@ -47,14 +47,18 @@ class HistoryEntry:
     refusal: Refusal | None = None
 
 
-async def history(endpoints: Endpoints, address: Address, timeout: float | None) -> AsyncGenerator[HistoryEntry, None]:
+async def history(
+    endpoints: Endpoints, address: Address, timeout: float | None
+) -> AsyncGenerator[HistoryEntry, None]:
     """Yields the entries, newest first. `timeout` is for each page."""
     place: dict[str, str] = {}
     oldest: str | None = None
 
     def read(reply: Reply) -> tuple[list[HistoryEntry], str | None]:
         entries = _entries(reply)
-        _check_ascending([entry.cursor for entry in reversed(entries)] + ([oldest] if oldest else []))
+        _check_ascending(
+            [entry.cursor for entry in reversed(entries)] + ([oldest] if oldest else [])
+        )
         following = _cursor(reply, "next") if reply.has("next") else None
         if following is not None and not entries and following >= place.get("before", "g"):
             raise bad_reply("the history does not advance")
@@ -62,7 +66,9 @@ async def history(endpoints: Endpoints, address: Address, timeout: float | None)
 
     while True:
         async with endpoints.within(Wait(timeout)) as wait:
-            entries, following = await endpoints.insist(read, wait, "smt_getAccountHistory", address=address, **place)
+            entries, following = await endpoints.insist(
+                read, wait, "smt_getAccountHistory", address=address, **place
+            )
         for entry in entries:
             oldest = entry.cursor
             yield entry
@@ -77,7 +83,9 @@ def check_cursor(after: str | None) -> str:
     return after or ""
 
 
-async def incoming(endpoints: Endpoints, address: Address, after: str) -> AsyncGenerator[Payment | SmtError, None]:
+async def incoming(
+    endpoints: Endpoints, address: Address, after: str
+) -> AsyncGenerator[Payment | SmtError, None]:
     """Yields the payments to an account, oldest first and for ever. After an error it asks again from the last entry that it has passed."""
     network = await _network(endpoints)
     address = address_text(address_bytes(address, network.prefix), network.prefix)
@@ -118,14 +126,21 @@ def _explained(error: SmtError) -> SmtError:
     if error.kind != "pruned":
         return error
     advice = "Use a node with a longer history, or start again without `after` and skip the ids that you know"
-    return SmtError("pruned", f"the endpoints have deleted payments that come next. {advice}", details=error.details, from_node=True)
+    return SmtError(
+        "pruned",
+        f"the endpoints have deleted payments that come next. {advice}",
+        details=error.details,
+        from_node=True,
+    )
 
 
 def _is_payment_in(entry: HistoryEntry) -> bool:
     return entry.direction == "in" and not entry.collected and not entry.returned
 
 
-async def _proven(endpoints: Endpoints, network: Network, entry: HistoryEntry, payee: Address) -> Payment:
+async def _proven(
+    endpoints: Endpoints, network: Network, entry: HistoryEntry, payee: Address
+) -> Payment:
     if not is_object(split_address(entry.counterparty)[1]):
         return await evidence.receipt(endpoints, network, entry.id)
     for _ in range(UNCERTIFIED_POLLS_MAX):
@@ -160,7 +175,9 @@ def _entry(entry: Reply) -> HistoryEntry:
         collected=entry.flag("collected"),
         returned=entry.flag("returned"),
         cursor=_cursor(entry, "cursor"),
-        refusal=Refusal(entry.part("refusal").text("kind"), entry.part("refusal").text("text")) if entry.has("refusal") else None,
+        refusal=Refusal(entry.part("refusal").text("kind"), entry.part("refusal").text("text"))
+        if entry.has("refusal")
+        else None,
     )
 
 

@@ -26,14 +26,23 @@ def verify(network: "Network", receipt: bytes, account: bytes | None = None) -> 
     need(reader.take(len(MARK)) == MARK, "it is no history receipt")
     header, signatures = Header.read(reader), read_signatures(reader)
     hand_overs = [HandOver.read(reader) for _ in range(reader.count(HAND_OVERS_MAX))]
-    slot, shard = SlotProof.read(reader, header.state_root, header.epoch), int.from_bytes(header.home[5:], "little")
+    slot, shard = (
+        SlotProof.read(reader, header.state_root, header.epoch),
+        int.from_bytes(header.home[5:], "little"),
+    )
 
     tag = reader.number(1)
     need(tag in (_CREDIT, _SIGNED), "it is not of a payment")
-    payment, homes = (_read_signed if tag == _SIGNED else _read_credit)(network, reader, slot, receipt)
+    payment, homes = (_read_signed if tag == _SIGNED else _read_credit)(
+        network, reader, slot, receipt
+    )
     reader.end()
 
-    need(shard in map(network.shard_of, homes) and (not account or network.shard_of(account) == shard), "it is of another shard")
+    need(
+        shard in map(network.shard_of, homes)
+        and (not account or network.shard_of(account) == shard),
+        "it is of another shard",
+    )
     succession = network.succession(shard)
     committee = succession.follow(hand_overs)[-1]
     committee.check_header(header, signatures)
@@ -41,24 +50,51 @@ def verify(network: "Network", receipt: bytes, account: bytes | None = None) -> 
     return payment
 
 
-def _read_credit(network: "Network", reader: Reader, slot: SlotProof, receipt: bytes) -> tuple[Payment, list[bytes]]:
+def _read_credit(
+    network: "Network", reader: Reader, slot: SlotProof, receipt: bytes
+) -> tuple[Payment, list[bytes]]:
     """Reads a credit and checks its leaf. Also returns the accounts whose shards record it."""
     start = reader.at - 1
-    payer, seq, id, payee, amount = reader.take(32), reader.number(8), reader.take(32), reader.take(32), reader.number(8)
+    payer, seq, id, payee, amount = (
+        reader.take(32),
+        reader.number(8),
+        reader.take(32),
+        reader.take(32),
+        reader.number(8),
+    )
     accounts = address_text(payer, network.prefix), address_text(payee, network.prefix)
-    credit = _with_content(reader, Payment(id.hex(), *accounts, amount, b"", seq, slot.epoch, receipt, b""))
-    need(slot.value(digest("smt 2026-12-30 history record", reader.since(start))) == _RECORDED, "the history does not have its record")
+    credit = _with_content(
+        reader, Payment(id.hex(), *accounts, amount, b"", seq, slot.epoch, receipt, b"")
+    )
+    need(
+        slot.value(digest("smt 2026-12-30 history record", reader.since(start))) == _RECORDED,
+        "the history does not have its record",
+    )
     return credit, [payer, payee]
 
 
-def _read_signed(network: "Network", reader: Reader, slot: SlotProof, receipt: bytes) -> tuple[Payment, list[bytes]]:
+def _read_signed(
+    network: "Network", reader: Reader, slot: SlotProof, receipt: bytes
+) -> tuple[Payment, list[bytes]]:
     """The same for the payment of a key."""
     start, record = reader.at, Record.read(reader)
     payer, terms = account_of(record.payer), record.terms
     need(is_signed(record.payer, record.id, reader.take(64)), "the payer has not signed")
-    need(slot.value(slot_key(payer, record.seq)) == b"\0" + record.id, "the history does not have the payment")
+    need(
+        slot.value(slot_key(payer, record.seq)) == b"\0" + record.id,
+        "the history does not have the payment",
+    )
     accounts = address_text(payer, network.prefix), address_text(terms.payee, network.prefix)
-    return Payment(record.id.hex(), *accounts, terms.amount, terms.memo, record.seq, slot.epoch, receipt, reader.since(start)), [payer]
+    return Payment(
+        record.id.hex(),
+        *accounts,
+        terms.amount,
+        terms.memo,
+        record.seq,
+        slot.epoch,
+        receipt,
+        reader.since(start),
+    ), [payer]
 
 
 def _with_content(reader: Reader, credit: Payment) -> Payment:
@@ -69,5 +105,8 @@ def _with_content(reader: Reader, credit: Payment) -> Payment:
             return dataclasses.replace(credit, answer=reader.take(reader.count(SENT_BYTES_MAX)))
         case tag:
             need(tag == 2, "its credit is malformed")
-            kind, text = (reader.take(reader.count(most)).decode(errors="replace") for most in (_KIND_BYTES_MAX, _TEXT_BYTES_MAX))
+            kind, text = (
+                reader.take(reader.count(most)).decode(errors="replace")
+                for most in (_KIND_BYTES_MAX, _TEXT_BYTES_MAX)
+            )
             return dataclasses.replace(credit, refusal=Refusal(kind, text))

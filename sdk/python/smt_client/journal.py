@@ -44,7 +44,9 @@ _SCHEMA = (
 _REPLIES = "CREATE TABLE IF NOT EXISTS replies (payment BLOB PRIMARY KEY, receipt BLOB NOT NULL)"
 #: What searches for idempotency keys have proven about each account's seqs. A journal may lack this table too.
 _SEARCHED = "CREATE TABLE IF NOT EXISTS searched (payer BLOB PRIMARY KEY, spans TEXT NOT NULL)"
-_INTO_PAYMENTS = "INTO payments (payer, seq, signed, idempotency_key, outcome) VALUES (?, ?, ?, ?, ?)"
+_INTO_PAYMENTS = (
+    "INTO payments (payer, seq, signed, idempotency_key, outcome) VALUES (?, ?, ?, ?, ?)"
+)
 #: The outcome of a payment whose seq something else has taken.
 VOID = b""
 
@@ -71,7 +73,9 @@ class Journal:
 
     def store(self, genesis: str) -> "Store":
         """The part of one network. It is for the library's own use."""
-        return self._stores.setdefault(genesis, Store(self.folder and self.folder / "python" / genesis))
+        return self._stores.setdefault(
+            genesis, Store(self.folder and self.folder / "python" / genesis)
+        )
 
 
 #: A journal, or its folder.
@@ -99,24 +103,34 @@ class Store:
 
     async def last(self, payer: bytes) -> Entry | None:
         """The payment with the highest seq."""
-        return next(iter(await self._entries("WHERE payer = ? ORDER BY seq DESC LIMIT 1", payer)), None)
+        return next(
+            iter(await self._entries("WHERE payer = ? ORDER BY seq DESC LIMIT 1", payer)), None
+        )
 
     async def unsettled(self, payer: bytes) -> list[Entry]:
         """The payments after the last one with an outcome, by seq. Only they can be waiting for their seqs."""
         settled = "SELECT seq FROM payments WHERE payer = ? AND outcome IS NOT NULL ORDER BY seq DESC LIMIT 1"
-        return await self._entries(f"WHERE payer = ? AND seq > coalesce(({settled}), x'') ORDER BY seq", payer, payer)
+        return await self._entries(
+            f"WHERE payer = ? AND seq > coalesce(({settled}), x'') ORDER BY seq", payer, payer
+        )
 
     async def by_keys(self, payer: bytes, keys: Sequence[str]) -> list[Entry]:
         """The payments that have one of these idempotency keys."""
         found = []
         for at in range(0, len(keys), _KEYS_PER_QUERY):
             part = keys[at : at + _KEYS_PER_QUERY]
-            found += await self._entries(f"WHERE payer = ? AND idempotency_key IN ({', '.join('?' * len(part))})", payer, *part)
+            found += await self._entries(
+                f"WHERE payer = ? AND idempotency_key IN ({', '.join('?' * len(part))})",
+                payer,
+                *part,
+            )
         return found
 
     async def open_payments(self, payer: bytes) -> list[Entry]:
         """Those whose outcome no caller has received, by seq."""
-        return await self._entries("INDEXED BY open_payments WHERE payer = ? AND reported = 0 ORDER BY seq", payer)
+        return await self._entries(
+            "INDEXED BY open_payments WHERE payer = ? AND reported = 0 ORDER BY seq", payer
+        )
 
     async def record(self, entries: Sequence[Entry]) -> bool:
         """Stores payments durably. If the seq or the idempotency key of one is taken, it stores none and returns False."""
@@ -130,7 +144,9 @@ class Store:
 
     async def adopt(self, entries: Sequence[Entry]) -> None:
         """Stores payments of other devices, except those whose seq this journal has lost to them."""
-        await self._change_each(f"INSERT OR IGNORE {_INTO_PAYMENTS}", [_row(entry) for entry in entries])
+        await self._change_each(
+            f"INSERT OR IGNORE {_INTO_PAYMENTS}", [_row(entry) for entry in entries]
+        )
 
     async def free_keys(self, entries: Sequence[Entry]) -> None:
         """Closes void payments, and lets others have their idempotency keys."""
@@ -148,44 +164,79 @@ class Store:
         return receipts
 
     async def searched(self, payer: bytes) -> str | None:
-        return next((spans for (spans,) in await self._select("SELECT spans FROM searched WHERE payer = ?", payer)), None)
+        return next(
+            (
+                spans
+                for (spans,) in await self._select(
+                    "SELECT spans FROM searched WHERE payer = ?", payer
+                )
+            ),
+            None,
+        )
 
     async def keep_searched(self, payer: bytes, spans: str) -> None:
         await self._change("INSERT OR REPLACE INTO searched VALUES (?, ?)", payer, spans)
 
     async def settle(self, outcomes: Sequence[tuple[Entry, bytes]]) -> None:
         sql = "UPDATE payments SET outcome = ? WHERE payer = ? AND seq = ? AND signed = ? AND outcome IS NULL"
-        await self._change_each(sql, [(outcome, *_place(entry), entry.signed) for entry, outcome in outcomes])
+        await self._change_each(
+            sql, [(outcome, *_place(entry), entry.signed) for entry, outcome in outcomes]
+        )
 
     async def report(self, outcomes: Sequence[tuple[Entry, bytes]]) -> list[bool]:
         """Notes that a caller gets these outcomes now. Returns for each whether it is the first."""
         sql = "UPDATE payments SET outcome = coalesce(outcome, ?), reported = 1 WHERE payer = ? AND seq = ? AND signed = ? AND reported = 0"
-        return await self._change_each(sql, [(outcome, *_place(entry), entry.signed) for entry, outcome in outcomes])
+        return await self._change_each(
+            sql, [(outcome, *_place(entry), entry.signed) for entry, outcome in outcomes]
+        )
 
     async def close(self, entry: Entry) -> None:
         """Notes that a caller has learnt all that can be known about a payment from before a restart."""
-        await self._change_each("UPDATE payments SET reported = 1 WHERE payer = ? AND seq = ?", [_place(entry)])
+        await self._change_each(
+            "UPDATE payments SET reported = 1 WHERE payer = ? AND seq = ?", [_place(entry)]
+        )
 
     async def has(self, payer: bytes, seq: int) -> bool:
         """Whether a payment was signed with this seq."""
-        return bool(await self._select("SELECT 1 FROM payments WHERE payer = ? AND seq = ?", payer, seq.to_bytes(8)))
+        return bool(
+            await self._select(
+                "SELECT 1 FROM payments WHERE payer = ? AND seq = ?", payer, seq.to_bytes(8)
+            )
+        )
 
     async def reply(self, entry: Entry) -> bytes | None:
-        return next((receipt for (receipt,) in await self._select("SELECT receipt FROM replies WHERE payment = ?", entry.record.id)), None)
+        return next(
+            (
+                receipt
+                for (receipt,) in await self._select(
+                    "SELECT receipt FROM replies WHERE payment = ?", entry.record.id
+                )
+            ),
+            None,
+        )
 
     async def keep_reply(self, entry: Entry, receipt: bytes) -> None:
         """Stores a reply that the caller has verified, because nodes delete it after a while."""
         await self._change("INSERT OR IGNORE INTO replies VALUES (?, ?)", entry.record.id, receipt)
 
     async def hand_overs(self, shard: int) -> list[bytes]:
-        return [encoding for (encoding,) in await self._select("SELECT encoding FROM hand_overs WHERE shard = ? ORDER BY number", shard)]
+        return [
+            encoding
+            for (encoding,) in await self._select(
+                "SELECT encoding FROM hand_overs WHERE shard = ? ORDER BY number", shard
+            )
+        ]
 
     async def add_hand_over(self, shard: int, number: int, encoding: bytes) -> None:
-        await self._change("INSERT OR IGNORE INTO hand_overs VALUES (?, ?, ?)", shard, number, encoding)
+        await self._change(
+            "INSERT OR IGNORE INTO hand_overs VALUES (?, ?, ?)", shard, number, encoding
+        )
 
     async def calls(self) -> list[bytes]:
         """The signed operations, oldest first."""
-        return [signed for (signed,) in await self._select("SELECT signed FROM calls ORDER BY rowid")]
+        return [
+            signed for (signed,) in await self._select("SELECT signed FROM calls ORDER BY rowid")
+        ]
 
     async def add_call(self, signed: bytes) -> None:
         await self._change("INSERT OR IGNORE INTO calls VALUES (?)", signed)
@@ -218,9 +269,14 @@ class Store:
             return lambda: self._memory_locks.discard(name)
 
     async def _entries(self, condition: str, *values: object) -> list[Entry]:
-        rows = await self._select(f"SELECT signed, idempotency_key, outcome FROM payments {condition}", *values)
+        rows = await self._select(
+            f"SELECT signed, idempotency_key, outcome FROM payments {condition}", *values
+        )
         with self._errors():
-            return [Entry(Record.read(Reader(signed)), signed, key, outcome) for signed, key, outcome in rows]
+            return [
+                Entry(Record.read(Reader(signed)), signed, key, outcome)
+                for signed, key, outcome in rows
+            ]
 
     async def _select(self, sql: str, *values: object) -> list[Any]:
         return await self._transact(lambda database: database.execute(sql, values).fetchall())
@@ -231,7 +287,13 @@ class Store:
 
     async def _change_each(self, sql: str, rows: Sequence[Sequence[object]]) -> list[bool]:
         """The same for any number of rows, in one transaction."""
-        return await self._transact(lambda database: [database.execute(sql, values).rowcount > 0 for values in rows]) if rows else []
+        return (
+            await self._transact(
+                lambda database: [database.execute(sql, values).rowcount > 0 for values in rows]
+            )
+            if rows
+            else []
+        )
 
     async def _transact(self, work: Callable[[sqlite3.Connection], list[Any]]) -> list[Any]:
         end = time.monotonic() + _BUSY_SECONDS
@@ -243,7 +305,10 @@ class Store:
                         self._prepare(database)
                         return work(database)
                 except sqlite3.OperationalError as error:
-                    if error.sqlite_errorcode & 0xFF != sqlite3.SQLITE_BUSY or time.monotonic() > end:
+                    if (
+                        error.sqlite_errorcode & 0xFF != sqlite3.SQLITE_BUSY
+                        or time.monotonic() > end
+                    ):
                         raise
                 await _pause()
 
@@ -251,13 +316,20 @@ class Store:
     def _database(self) -> Iterator[sqlite3.Connection]:
         if self._folder is None:
             if self._process != os.getpid():
-                raise SmtError("store", "a journal in memory cannot be shared with a forked process: give the wallet a folder")
-            self._memory = self._memory or sqlite3.connect(":memory:", isolation_level=None, check_same_thread=False)
+                raise SmtError(
+                    "store",
+                    "a journal in memory cannot be shared with a forked process: give the wallet a folder",
+                )
+            self._memory = self._memory or sqlite3.connect(
+                ":memory:", isolation_level=None, check_same_thread=False
+            )
             yield self._memory
             return
         _make_folder(self._folder)
         # It is opened for each transaction, because an open database must not be carried across a fork.
-        with contextlib.closing(sqlite3.connect(self._folder / "journal.sqlite3", timeout=0, isolation_level=None)) as database:
+        with contextlib.closing(
+            sqlite3.connect(self._folder / "journal.sqlite3", timeout=0, isolation_level=None)
+        ) as database:
             database.execute("PRAGMA synchronous = EXTRA")
             database.execute("PRAGMA fullfsync = ON")
             yield database
@@ -268,7 +340,10 @@ class Store:
             for statement in _SCHEMA:
                 database.execute(statement)
         elif version != _VERSION:
-            raise SmtError("store", f"the journal in {self._folder} has version {version}, but this library reads {_VERSION}: upgrade it")
+            raise SmtError(
+                "store",
+                f"the journal in {self._folder} has version {version}, but this library reads {_VERSION}: upgrade it",
+            )
         database.execute(_REPLIES)
         database.execute(_SEARCHED)
 
@@ -277,7 +352,9 @@ class Store:
         try:
             yield
         except (OSError, sqlite3.Error, Unproven) as error:
-            raise SmtError("store", f"cannot use the journal in {self._folder or 'memory'}: {error}") from error
+            raise SmtError(
+                "store", f"cannot use the journal in {self._folder or 'memory'}: {error}"
+            ) from error
 
 
 def journal_of(journal: JournalLike | None) -> Journal:
@@ -303,9 +380,16 @@ def _default_folder() -> Path:
     if os.path.isabs(data := os.environ.get(variable, "")):
         return Path(data, "smt-client")
     try:
-        return Path.home() / ("Library/Application Support" if sys.platform == "darwin" else ".local/share") / "smt-client"
+        return (
+            Path.home()
+            / ("Library/Application Support" if sys.platform == "darwin" else ".local/share")
+            / "smt-client"
+        )
     except RuntimeError:
-        raise SmtError("store", "this user has no home directory: give the wallet a folder, or set SMT_WALLET_DIR") from None
+        raise SmtError(
+            "store",
+            "this user has no home directory: give the wallet a folder, or set SMT_WALLET_DIR",
+        ) from None
 
 
 def _make_folder(folder: Path) -> None:

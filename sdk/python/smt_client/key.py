@@ -85,10 +85,17 @@ async def signature(signer: Signer, public_key: bytes, id: bytes) -> bytes:
     """Returns the signer's signature, verified unless it is that of a `Key`. The signer's own exceptions pass through."""
     if type(signer) is Key:
         return signer.sign(id)
-    made = signer.sign(id) if inspect.iscoroutinefunction(signer.sign) else await asyncio.to_thread(signer.sign, id)
+    made = (
+        signer.sign(id)
+        if inspect.iscoroutinefunction(signer.sign)
+        else await asyncio.to_thread(signer.sign, id)
+    )
     signed = await made if inspect.isawaitable(made) else made
     if not isinstance(signed, bytes | bytearray) or not is_signed(public_key, id, bytes(signed)):
-        raise SmtError("bad_signature", "the signer's signature is not valid under its public key; nothing was stored or sent")
+        raise SmtError(
+            "bad_signature",
+            "the signer's signature is not valid under its public key; nothing was stored or sent",
+        )
     return bytes(signed)
 
 
@@ -100,10 +107,19 @@ def is_signed(public_key: bytes, message: bytes, signed: bytes) -> bool:
     s = int.from_bytes(signed[32:], "little")
     if len(signed) != 64 or s >= _ORDER:
         return False
-    k = int.from_bytes(hashlib.sha512(signed[:32] + public_key + message).digest(), "little") % _ORDER
+    k = (
+        int.from_bytes(hashlib.sha512(signed[:32] + public_key + message).digest(), "little")
+        % _ORDER
+    )
     try:
-        left = bindings.crypto_scalarmult_ed25519_base_noclamp((8 * s % _ORDER).to_bytes(32, "little")) if s else _NEUTRAL
-        scaled = bindings.crypto_scalarmult_ed25519_noclamp(k.to_bytes(32, "little"), _times_eight(public_key))
+        left = (
+            bindings.crypto_scalarmult_ed25519_base_noclamp((8 * s % _ORDER).to_bytes(32, "little"))
+            if s
+            else _NEUTRAL
+        )
+        scaled = bindings.crypto_scalarmult_ed25519_noclamp(
+            k.to_bytes(32, "little"), _times_eight(public_key)
+        )
         return left == bindings.crypto_core_ed25519_add(_times_eight(signed[:32]), scaled)
     except CryptoError:
         return False
@@ -131,7 +147,9 @@ def is_object(address: bytes) -> bool:
 
 @functools.lru_cache(64)
 def address_text(address: bytes, prefix: str) -> Address:
-    return str(codecs.bech32_encode(prefix, codecs.convertbits(address, 8, 5), codecs.Encoding.BECH32M))
+    return str(
+        codecs.bech32_encode(prefix, codecs.convertbits(address, 8, 5), codecs.Encoding.BECH32M)
+    )
 
 
 def split_address(text: Address) -> tuple[str, bytes]:
@@ -144,7 +162,10 @@ def split_address(text: Address) -> tuple[str, bytes]:
             return prefix, address
     except ValueError:
         pass
-    raise SmtError("bad_address", "this is no address: is it mistyped? An address is a text that begins with smt1, smttest1 or smtdev1")
+    raise SmtError(
+        "bad_address",
+        "this is no address: is it mistyped? An address is a text that begins with smt1, smttest1 or smtdev1",
+    )
 
 
 def address_bytes(text: Address, prefix: str) -> bytes:
@@ -157,4 +178,7 @@ def address_bytes(text: Address, prefix: str) -> bytes:
 def check_prefix(found: str, prefix: str) -> None:
     """Refuses the prefix of an address unless it is that of the network."""
     if found != prefix:
-        raise SmtError("wrong_prefix", f"the address belongs to another network: this one's addresses begin with {prefix}1")
+        raise SmtError(
+            "wrong_prefix",
+            f"the address belongs to another network: this one's addresses begin with {prefix}1",
+        )

@@ -66,4 +66,6 @@ else:
             os.close(_held.popitem()[0])
         NO_FORK.release()
 
-    os.register_at_fork(before=NO_FORK.acquire, after_in_parent=NO_FORK.release, after_in_child=_forget_inherited)
+    os.register_at_fork(
+        before=NO_FORK.acquire, after_in_parent=NO_FORK.release, after_in_child=_forget_inherited
+    )

@@ -21,7 +21,12 @@ _REFUSALS = {"login_required", "login_expired", "bad_login"}
 class Reader:
     """Makes calls in the name of a key, if it has one."""
 
-    def __init__(self, signer: Signer | None, network: Callable[[], Awaitable[Network]], needs_login: bool = False) -> None:
+    def __init__(
+        self,
+        signer: Signer | None,
+        network: Callable[[], Awaitable[Network]],
+        needs_login: bool = False,
+    ) -> None:
         self._signer, self._network = signer, network
         #: It does not wait to be asked.
         self._needs_login = needs_login
@@ -33,7 +38,13 @@ class Reader:
         self._needs_login = True
         return True
 
-    async def call(self, channel: Channel, method: str, params: dict[str, Any], subscription: Subscription | None = None) -> Any:
+    async def call(
+        self,
+        channel: Channel,
+        method: str,
+        params: dict[str, Any],
+        subscription: Subscription | None = None,
+    ) -> Any:
         if self._signer is None:
             return await channel.call(method, params, subscription)
         key = public_key_of(self._signer)
@@ -55,7 +66,9 @@ class Reader:
                     raise
         async with channel.logging_in.setdefault(key, asyncio.Lock()):
             if key not in channel.logins:
-                channel.logins[key] = await _log_in(channel, self._signer, key, await self._network())
+                channel.logins[key] = await _log_in(
+                    channel, self._signer, key, await self._network()
+                )
         return await send()
 
 
@@ -64,7 +77,10 @@ def _is_about_login(error: SmtError) -> bool:
 
 
 async def _log_in(channel: Channel, signer: Signer, key: bytes, network: Network) -> str:
-    challenge, host = Reply(await channel.call("smt_getChallenge", {})).hex("challenge", CHALLENGE_BYTES), channel.host.encode()
+    challenge, host = (
+        Reply(await channel.call("smt_getChallenge", {})).hex("challenge", CHALLENGE_BYTES),
+        channel.host.encode(),
+    )
     if challenge[:32].hex() != network.hash:
         raise bad_reply("its challenge is for another network")
     record = challenge + key + len(host).to_bytes(4, "little") + host

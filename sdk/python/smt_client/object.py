@@ -35,7 +35,9 @@ class StandIn:
     def run(self, method: object, *values: Any, **options: Any) -> Any:
         return getattr(method, "__func__", StandIn._refuse)(self, *values, **options)
 
-    def change_paying(self, *call: Any, pay: int = 0, timeout: float | None = None, **_: Any) -> Any:
+    def change_paying(
+        self, *call: Any, pay: int = 0, timeout: float | None = None, **_: Any
+    ) -> Any:
         if pay:
             raise invalid("a call with money cannot be simulated")
         return self.change(*call, timeout=timeout)
@@ -44,7 +46,9 @@ class StandIn:
         self._refuse()
 
     def _refuse(self, *_: Any, **__: Any) -> None:
-        raise invalid("`simulate` takes a mutator of the generated client and its arguments, as in chat.simulate(chat.post, text)")
+        raise invalid(
+            "`simulate` takes a mutator of the generated client and its arguments, as in chat.simulate(chat.post, text)"
+        )
 
 
 class AsyncSharedObject:
@@ -53,24 +57,47 @@ class AsyncSharedObject:
     With `own_gas`, the key's own gas pays for its calls. By default the object pays. Calls with different payers may overtake each other.
     """
 
-    def __init__(self, connection: AsyncConnection, address: Address, key: Signer | None = None, *, own_gas: bool = False) -> None:
+    def __init__(
+        self,
+        connection: AsyncConnection,
+        address: Address,
+        key: Signer | None = None,
+        *,
+        own_gas: bool = False,
+    ) -> None:
         if not isinstance(connection, AsyncConnection):
             raise invalid("an asynchronous client needs an `AsyncConnection`")
         if key is not None:
             public_key_of(key)
         self._prefix, _ = split_address(address)
         self._address, self._signer, self._connection = address.lower(), key, connection
-        self._endpoints, self._calls, self._own_gas = connection._endpoints, connection._calls, bool(own_gas)
+        self._endpoints, self._calls, self._own_gas = (
+            connection._endpoints,
+            connection._calls,
+            bool(own_gas),
+        )
 
     @property
     def object_address(self) -> Address:
         return self._address
 
-    def ask(self, method: int, form: Form[Any], values: Sequence[Any], returns: Form[_T]) -> "AsyncAnswer[_T]":
+    def ask(
+        self, method: int, form: Form[Any], values: Sequence[Any], returns: Form[_T]
+    ) -> "AsyncAnswer[_T]":
         """Prepares a call of a method that only reads."""
-        return AsyncAnswer(self, {"method": method, "arguments": self._encode(method, form, values).hex()}, returns)
+        return AsyncAnswer(
+            self, {"method": method, "arguments": self._encode(method, form, values).hex()}, returns
+        )
 
-    async def change(self, method: int, form: Form[Any], values: Sequence[Any], returns: Form[_T], *, timeout: float | None = None) -> _T:
+    async def change(
+        self,
+        method: int,
+        form: Form[Any],
+        values: Sequence[Any],
+        returns: Form[_T],
+        *,
+        timeout: float | None = None,
+    ) -> _T:
         """Calls a method that may change the object. It is signed once, so it takes effect at most once.
 
         If it cannot run within two minutes, it fails as `operation_expired`, without effect. If it is signed and no node tells its outcome
@@ -78,7 +105,9 @@ class AsyncSharedObject:
         """
         arguments = self._encode(method, form, values)
         wait = Wait(timeout, OUTCOME_SECONDS)
-        answer = await self._calls.operate(self._key(), self._address, method, arguments, wait, own_gas=self._own_gas)
+        answer = await self._calls.operate(
+            self._key(), self._address, method, arguments, wait, own_gas=self._own_gas
+        )
         return returns.decode(answer, self._prefix)
 
     async def change_paying(
@@ -101,31 +130,54 @@ class AsyncSharedObject:
         if t.u64.read(pay, "") == 0 and idempotency_key is None:
             return await self.change(method, form, values, returns, timeout=timeout)
         if len(arguments := self._encode(method, form, values)) > SENT_BYTES_MAX:
-            raise invalid(f"the arguments have {len(arguments)} bytes; a call with money has at most {SENT_BYTES_MAX}")
+            raise invalid(
+                f"the arguments have {len(arguments)} bytes; a call with money has at most {SENT_BYTES_MAX}"
+            )
         wallet = AsyncWallet(self._connection, self._key(), self._connection._journal)
         memo = call_memo(method, arguments)
         payment = await wallet.pay(
-            self._address, pay, memo, idempotency_key=idempotency_key, idempotency_period=idempotency_period, timeout=timeout
+            self._address,
+            pay,
+            memo,
+            idempotency_key=idempotency_key,
+            idempotency_period=idempotency_period,
+            timeout=timeout,
         )
         try:
             return returns.decode(payment.answer or b"", self._prefix)
         except SmtError as error:
             raise SmtError(error.kind, error.message, details={"id": payment.id}) from None
 
-    async def simulate(self, method: Callable[_P, Awaitable[_T]], /, *values: _P.args, **options: _P.kwargs) -> Simulation[_T]:
+    async def simulate(
+        self, method: Callable[_P, Awaitable[_T]], /, *values: _P.args, **options: _P.kwargs
+    ) -> Simulation[_T]:
         """Tries a mutator of a generated client, as in `await chat.simulate(chat.post, "hello")`. See `simulate_change`."""
-        simulation: Simulation[_T] = await StandIn(self.simulate_change).run(method, *values, **options)
+        simulation: Simulation[_T] = await StandIn(self.simulate_change).run(
+            method, *values, **options
+        )
         return simulation
 
     async def simulate_change(
-        self, method: int, form: Form[Any], values: Sequence[Any], returns: Form[_T], *, timeout: float | None = None
+        self,
+        method: int,
+        form: Form[Any],
+        values: Sequence[Any],
+        returns: Form[_T],
+        *,
+        timeout: float | None = None,
     ) -> Simulation[_T]:
         """Tries a call of `change` as the client's key, which logs in for it. This changes nothing and costs nothing."""
-        params = {"object": self._address, "method": method, "arguments": self._encode(method, form, values).hex()}
+        params = {
+            "object": self._address,
+            "method": method,
+            "arguments": self._encode(method, form, values).hex(),
+        }
         reader = self._endpoints.reader(self._signer, needs_login=True)
 
         async def attempt() -> Simulation[bytes]:
-            return read_simulation(Reply(await reader.call(await self._endpoints.channel(), "smt_simulate", params)))
+            return read_simulation(
+                Reply(await reader.call(await self._endpoints.channel(), "smt_simulate", params))
+            )
 
         async with self._endpoints.within(Wait(timeout)) as wait:
             tried = await self._endpoints.repeat(attempt, wait)
@@ -136,7 +188,9 @@ class AsyncSharedObject:
         """The operations on this object in order and without omissions, from the ordinal `start` or from now on."""
         return self._follow(start, lambda operation: [operation], None)
 
-    def events(self, name: str, form: Form[_T], start: int | None = None, failed: Failed | None = None) -> AsyncStream[Event[_T]]:
+    def events(
+        self, name: str, form: Form[_T], start: int | None = None, failed: Failed | None = None
+    ) -> AsyncStream[Event[_T]]:
         """The events of one name in this object's operations, from the ordinal `start` or from now on.
 
         An event of another type is the error `unexpected_answer`, with its ordinal in the details. The stream goes on after it.
@@ -147,9 +201,15 @@ class AsyncSharedObject:
                 # An object that this one calls can emit events of the same name.
                 if (event.object, event.name) == (self._address, name):
                     try:
-                        yield Event(form.decode(event.cbor, self._prefix), operation.ordinal, operation.caller)
+                        yield Event(
+                            form.decode(event.cbor, self._prefix),
+                            operation.ordinal,
+                            operation.caller,
+                        )
                     except SmtError as error:
-                        yield SmtError(error.kind, error.message, details={"ordinal": str(operation.ordinal)})
+                        yield SmtError(
+                            error.kind, error.message, details={"ordinal": str(operation.ordinal)}
+                        )
 
         return self._follow(start, pick, failed)
 
@@ -162,9 +222,21 @@ class AsyncSharedObject:
             return reply.fields
 
         async with self._endpoints.within(Wait(timeout)) as wait:
-            return await self._endpoints.insist(read, wait, "smt_getObjectProof", self._signer, object=self._address, key=stored.hex())
+            return await self._endpoints.insist(
+                read,
+                wait,
+                "smt_getObjectProof",
+                self._signer,
+                object=self._address,
+                key=stored.hex(),
+            )
 
-    def _follow(self, start: int | None, pick: Callable[[Operation], Iterable[_T | SmtError]], failed: Failed | None) -> AsyncStream[_T]:
+    def _follow(
+        self,
+        start: int | None,
+        pick: Callable[[Operation], Iterable[_T | SmtError]],
+        failed: Failed | None,
+    ) -> AsyncStream[_T]:
         endpoints, address = self._endpoints, self._address
         t.option(t.u64).read(start, "")
 
@@ -173,7 +245,13 @@ class AsyncSharedObject:
             if start is None:
                 async with endpoints.within(Wait(None)) as wait:
                     beyond = {"object": address, "from": str(2**64 - 1)}
-                    start = await endpoints.insist(lambda reply: reply.number("next"), wait, "smt_getOperations", self._signer, **beyond)
+                    start = await endpoints.insist(
+                        lambda reply: reply.number("next"),
+                        wait,
+                        "smt_getOperations",
+                        self._signer,
+                        **beyond,
+                    )
 
         def read(record: Reply) -> Operation:
             nonlocal start
@@ -211,13 +289,20 @@ class AsyncAnswer(Generic[_T]):
     """The answer of a method that only reads: get it once, or watch it."""
 
     def __init__(self, of: AsyncSharedObject, request: dict[str, Any], form: Form[_T]) -> None:
-        self._endpoints, self._calls, self._address, self._prefix = of._endpoints, of._calls, of._address, of._prefix
+        self._endpoints, self._calls, self._address, self._prefix = (
+            of._endpoints,
+            of._calls,
+            of._address,
+            of._prefix,
+        )
         self._request, self._form, self._signer = request, form, of._signer
 
     if not TYPE_CHECKING:  # Type checkers would accept any attribute.
 
         def __getattr__(self, name):
-            raise AttributeError(f"an answer has no attribute {name!r}: fetch its value first, as in (await answer.get()).{name}")
+            raise AttributeError(
+                f"an answer has no attribute {name!r}: fetch its value first, as in (await answer.get()).{name}"
+            )
 
     async def get(self, *, timeout: float | None = None) -> _T:
         """Returns the answer. It is never older than one that this connection has seen."""
@@ -234,12 +319,16 @@ class AsyncAnswer(Generic[_T]):
         """
         return AsyncStream(self._endpoints, self._answers([self], lambda values: values[0]), failed)
 
-    def watch_with(self, *others: "AsyncAnswer[Any]", failed: Failed | None = None) -> AsyncStream[tuple[Any, ...]]:
+    def watch_with(
+        self, *others: "AsyncAnswer[Any]", failed: Failed | None = None
+    ) -> AsyncStream[tuple[Any, ...]]:
         """This answer and others as a tuple, now and whenever one changes. Each tuple belongs to one state of the object.
 
         All must have the same object and the same key. If a getter fails, its error takes the place of the tuple, as in `watch`.
         """
-        if not all(isinstance(other, AsyncAnswer) and other._reader() == self._reader() for other in others):
+        if not all(
+            isinstance(other, AsyncAnswer) and other._reader() == self._reader() for other in others
+        ):
             raise invalid("answers are watched together only if they have the same object and key")
         return AsyncStream(self._endpoints, self._answers([self, *others], tuple), failed)
 
@@ -264,10 +353,20 @@ class AsyncAnswer(Generic[_T]):
         return self._form.decode(answer, self._prefix)
 
     async def _read_once(self, is_confirmed: bool) -> bytes:
-        saw = self._calls.doubt(self._address) if is_confirmed else functools.partial(self._calls.saw, self._address)
-        age = {"read": "confirmed"} if is_confirmed else {"after": str(self._calls.newest(self._address))}
+        saw = (
+            self._calls.doubt(self._address)
+            if is_confirmed
+            else functools.partial(self._calls.saw, self._address)
+        )
+        age = (
+            {"read": "confirmed"}
+            if is_confirmed
+            else {"after": str(self._calls.newest(self._address))}
+        )
         try:
-            reply = await self._endpoints.ask("smt_readObject", self._signer, **self._request, object=self._address, **age)
+            reply = await self._endpoints.ask(
+                "smt_readObject", self._signer, **self._request, object=self._address, **age
+            )
         except SmtError as error:
             saw(error)
             raise
@@ -275,7 +374,9 @@ class AsyncAnswer(Generic[_T]):
         saw(reply.number("ordinal"))
         return answer
 
-    async def _answers(self, getters: "list[AsyncAnswer[Any]]", join: Callable[[list[Any]], _U]) -> AsyncGenerator[_U | SmtError, None]:
+    async def _answers(
+        self, getters: "list[AsyncAnswer[Any]]", join: Callable[[list[Any]], _U]
+    ) -> AsyncGenerator[_U | SmtError, None]:
         oldest, is_stale, reader = 0, False, self._endpoints.reader(self._signer)
         last: list[bytes] | str | None = None
 
@@ -286,7 +387,10 @@ class AsyncAnswer(Generic[_T]):
                 with contextlib.suppress(SmtError):
                     await self._read_once(True)
             oldest, is_stale = self._calls.newest(self._address), False
-            return [{**getter._request, "topic": "answer", "address": self._address, "patches": True} for getter in getters]
+            return [
+                {**getter._request, "topic": "answer", "address": self._address, "patches": True}
+                for getter in getters
+            ]
 
         def read(event: Reply) -> list[bytes] | SmtError:
             nonlocal is_stale
@@ -309,7 +413,9 @@ class AsyncAnswer(Generic[_T]):
                     if before != last or answer.retryable:
                         yield answer
                 elif before != last:
-                    values = [getter._decode(part) for getter, part in zip(getters, answer, strict=True)]
+                    values = [
+                        getter._decode(part) for getter, part in zip(getters, answer, strict=True)
+                    ]
                     errors = [value for value in values if isinstance(value, SmtError)]
                     yield errors[0] if errors else join(values)
 

@@ -100,4 +100,11 @@ def _emitted(event: Reply) -> Emitted:
 
 def _sent(sent: Reply) -> Sent:
     method = sent.count("method") if sent.has("method") else None
-    return Sent(sent.hex("id", 32).hex(), sent.address("from"), sent.address("to"), sent.number("amount"), method, sent.flag("reply"))
+    return Sent(
+        sent.hex("id", 32).hex(),
+        sent.address("from"),
+        sent.address("to"),
+        sent.number("amount"),
+        method,
+        sent.flag("reply"),
+    )

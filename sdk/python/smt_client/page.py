@@ -30,7 +30,12 @@ class _Answer(Protocol[_T]):
     def get(self, *, timeout: float | None = None) -> _T: ...
 
 
-def rows(query: Callable[[PageRange], _Answer[_Page[_T]]], size: int = 100, *, timeout: float | None = None) -> Iterator[_T]:
+def rows(
+    query: Callable[[PageRange], _Answer[_Page[_T]]],
+    size: int = 100,
+    *,
+    timeout: float | None = None,
+) -> Iterator[_T]:
     """All rows of a getter, `size` at a time. Each page is read when it is needed, within `timeout`, so together they are no snapshot."""
     asked: PageRange | None = _first(size)
     while asked:
@@ -40,7 +45,10 @@ def rows(query: Callable[[PageRange], _Answer[_Page[_T]]], size: int = 100, *, t
 
 
 async def async_rows(
-    query: Callable[[PageRange], _Answer[Awaitable[_Page[_T]]]], size: int = 100, *, timeout: float | None = None
+    query: Callable[[PageRange], _Answer[Awaitable[_Page[_T]]]],
+    size: int = 100,
+    *,
+    timeout: float | None = None,
 ) -> AsyncIterator[_T]:
     """`rows` for asyncio."""
     asked: PageRange | None = _first(size)
@@ -61,5 +69,7 @@ def _following(asked: PageRange, cursor: bytes | None) -> PageRange | None:
     if cursor is None:
         return None
     if cursor == asked.after:
-        raise SmtError("unexpected_answer", "the page ends where it begins; does the getter use its range?")
+        raise SmtError(
+            "unexpected_answer", "the page ends where it begins; does the getter use its range?"
+        )
     return PageRange(cursor, None, asked.limit)

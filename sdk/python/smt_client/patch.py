@@ -16,7 +16,12 @@ def read_frame(message: bytes) -> tuple[str, str, bytes, bool]:
     if not 0 <= len(message) - HEAD_BYTES <= PATCH_BYTES_MAX:
         raise bad_reply("a binary message is too short or too long")
     first = _number(message[:8])
-    return str(first % MORE), str(_number(message[8:HEAD_BYTES])), message[HEAD_BYTES:], first >= MORE
+    return (
+        str(first % MORE),
+        str(_number(message[8:HEAD_BYTES])),
+        message[HEAD_BYTES:],
+        first >= MORE,
+    )
 
 
 def apply_patch(old: bytes, patch: bytes) -> bytes:
@@ -24,9 +29,18 @@ def apply_patch(old: bytes, patch: bytes) -> bytes:
     answer, at = bytearray(), 0
     while at < len(patch):
         step, number = patch[at], _number(patch[at + 1 : at + 5])
-        source, offset, length = (old, number, _number(patch[at + 5 : at + 9])) if step == COPY else (patch, at + 5, number)
+        source, offset, length = (
+            (old, number, _number(patch[at + 5 : at + 9]))
+            if step == COPY
+            else (patch, at + 5, number)
+        )
         at += 9 if step == COPY else 5 + length
-        if step not in (COPY, INSERT) or at > len(patch) or offset + length > len(source) or len(answer) + length > ANSWER_BYTES_MAX:
+        if (
+            step not in (COPY, INSERT)
+            or at > len(patch)
+            or offset + length > len(source)
+            or len(answer) + length > ANSWER_BYTES_MAX
+        ):
             raise bad_reply("a patch is malformed")
         answer += source[offset : offset + length]
     return bytes(answer)

@@ -110,7 +110,11 @@ class Record:
         return Record(network, payer, seq, terms, reader.number(8))
 
     def encode(self) -> bytes:
-        return struct.pack("<I32sQ", self.network, self.payer, self.seq) + self.terms.encode() + struct.pack("<Q", self.nonce)
+        return (
+            struct.pack("<I32sQ", self.network, self.payer, self.seq)
+            + self.terms.encode()
+            + struct.pack("<Q", self.nonce)
+        )
 
     @functools.cached_property
     def id(self) -> bytes:

@@ -20,7 +20,9 @@ def poseidon(inputs: Sequence[int]) -> int:
     for number, constants in enumerate(rounds):
         state = [value + constant for value, constant in zip(state, constants)]
         is_partial = _FULL_ROUNDS // 2 <= number < len(rounds) - _FULL_ROUNDS // 2
-        state = [value if is_partial and place else pow(value, 5, P) for place, value in enumerate(state)]
+        state = [
+            value if is_partial and place else pow(value, 5, P) for place, value in enumerate(state)
+        ]
         state = [sum(factor * value for factor, value in zip(row, state)) % P for row in matrix]
     return state[0]
 
@@ -73,11 +75,15 @@ def _grain(seed: str) -> Iterator[str]:
     state = int(seed[::-1], 2)
     for step in itertools.count():
         # The nearest tap is 18 places back, so 16 bits can be made at once.
-        made = (state >> 62 ^ state >> 51 ^ state >> 38 ^ state >> 23 ^ state >> 13 ^ state) & 0xFFFF
+        made = (
+            state >> 62 ^ state >> 51 ^ state >> 38 ^ state >> 23 ^ state >> 13 ^ state
+        ) & 0xFFFF
         state = state >> 16 | made << 64
         if step >= 160 // 16:
             yield from _KEPT[made & 0xFF] + _KEPT[made >> 8]
 
 
 #: The bits that count among the four pairs of a byte, lowest first.
-_KEPT = ["".join(str(byte >> at + 1 & 1) for at in (0, 2, 4, 6) if byte >> at & 1) for byte in range(256)]
+_KEPT = [
+    "".join(str(byte >> at + 1 & 1) for at in (0, 2, 4, 6) if byte >> at & 1) for byte in range(256)
+]

@@ -43,7 +43,10 @@ class AsyncPresence(Generic[_T]):
 
     async def join(self, value: _T, *, timeout: float | None = None) -> "AsyncPresenceSession[_T]":
         """Makes the client's key present with this value. It fails as a mutator does."""
-        session, tasks = AsyncPresenceSession(self._of, self._form, value), self._of._endpoints.session()
+        session, tasks = (
+            AsyncPresenceSession(self._of, self._form, value),
+            self._of._endpoints.session(),
+        )
         try:
             await session.update(value, timeout=timeout)
         except BaseException:
@@ -77,7 +80,10 @@ class AsyncPresenceSession(Generic[_T]):
         self._of._encode(_JOIN, self._form, [0, value])
         wait = Wait(timeout, OUTCOME_SECONDS)
         if self._has_left or self._loop is not asyncio.get_running_loop():
-            raise SmtError("closed", "the session has left, or belongs to another process or event loop: join again")
+            raise SmtError(
+                "closed",
+                "the session has left, or belongs to another process or event loop: join again",
+            )
         async with contextlib.AsyncExitStack() as held:
             async with self._of._endpoints.within(wait):
                 await held.enter_async_context(self._turn)
@@ -140,7 +146,14 @@ class AsyncPresenceSession(Generic[_T]):
             self._abandoned, self._will = self._abandoned or self._will.session, None
         if not self._will or abs(now - self._will.signed_at) >= RENEWAL_SECONDS:
             session = self._will.session if self._will else secrets.randbits(64)
-            signed = await self._of._calls.sign_alone(self._signer, self._of._address, _LEAVE, _leave_arguments(session), self._of._own_gas, wait)
+            signed = await self._of._calls.sign_alone(
+                self._signer,
+                self._of._address,
+                _LEAVE,
+                _leave_arguments(session),
+                self._of._own_gas,
+                wait,
+            )
             await channel.call("smt_setWill", {"name": str(session), "operation": signed.hex()})
             self._will = _Will(session, channel, now)
         return self._will.session
@@ -159,7 +172,15 @@ class AsyncPresenceSession(Generic[_T]):
                 await will.channel.call("smt_setWill", {"name": str(will.session)})
 
     async def _call(self, method: int, arguments: bytes, wait: Wait) -> None:
-        await self._of._calls.operate(self._signer, self._of._address, method, arguments, wait, own_gas=self._of._own_gas, is_journaled=False)
+        await self._of._calls.operate(
+            self._signer,
+            self._of._address,
+            method,
+            arguments,
+            wait,
+            own_gas=self._of._own_gas,
+            is_journaled=False,
+        )
 
 
 def _leave_arguments(session: int) -> bytes:

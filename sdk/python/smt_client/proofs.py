@@ -32,7 +32,10 @@ class SlotProof:
         cut, count, transactions = reader.number(8), reader.take(4), reader.take(32)
         entry = digest("smt 2026-11-20 epoch transactions", little(cut, 8), transactions, count)
         history = _history_root(reader.take(reader.number(4)), entry, cut - 1, epoch)
-        need(digest("smt 2026-11-20 history root", little(epoch, 8), history) == state[104:136], "the cut is not in the history")
+        need(
+            digest("smt 2026-11-20 history root", little(epoch, 8), history) == state[104:136],
+            "the cut is not in the history",
+        )
         return SlotProof(cut, transactions, reader.take(reader.number(4)))
 
     def value(self, key: bytes) -> bytes | None:
@@ -75,19 +78,28 @@ def trie_value(proof: bytes, root: bytes, key: bytes, root_depth: int) -> bytes 
         child = path[depth + skip]
         need(flags == _MIDSTATE_FORM if child == 2 else flags < 4, "a level has the wrong form")
         others = [reader.take(32)] if child == 2 else _children(reader, flags, 2)
-        levels.append((child, others, _inner_tail(depth, skip, total, _pack(path[depth : depth + skip]))))
+        levels.append(
+            (child, others, _inner_tail(depth, skip, total, _pack(path[depth : depth + skip])))
+        )
         depth += skip + 1
     node, value = _end(reader, key, root_depth, depth)
     reader.end()
     for child, others, tail in reversed(levels):
-        node = _finish(others[0], node + tail) if child == 2 else blake3(b"".join([*others[:child], node, *others[child:], tail])).digest()
+        node = (
+            _finish(others[0], node + tail)
+            if child == 2
+            else blake3(b"".join([*others[:child], node, *others[child:], tail])).digest()
+        )
     need(node == root, "the path does not lead to the trie's root")
     return value
 
 
 def _state(reader: Reader, state_root: bytes) -> bytes:
     state = reader.take(208)
-    need(digest("smt 2026-11-20 shard state", state) == state_root, "it is of another state than the header")
+    need(
+        digest("smt 2026-11-20 shard state", state) == state_root,
+        "it is of another state than the header",
+    )
     return state
 
 
@@ -98,18 +110,35 @@ def _end(reader: Reader, key: bytes, root_depth: int, depth: int) -> tuple[bytes
             return _EMPTY, None
         case 1:
             total, value = reader.take(8), reader.take(reader.number(2))
-            field = value if len(value) <= 64 else blake3(value, key=b"smt-trie leaf value BLAKE3 key 1").digest()
+            field = (
+                value
+                if len(value) <= 64
+                else blake3(value, key=b"smt-trie leaf value BLAKE3 key 1").digest()
+            )
             return _leaf(key, field, depth, total, len(value)), value
         case 2:
             other, total, length = reader.take(32), reader.take(8), reader.number(2)
-            need(other != key and _path(other)[root_depth:depth] == _path(key)[root_depth:depth], "the leaf is not in the key's place")
-            return _leaf(other, reader.take(length if length <= 64 else 32), depth, total, length), None
+            need(
+                other != key and _path(other)[root_depth:depth] == _path(key)[root_depth:depth],
+                "the leaf is not in the key's place",
+            )
+            return _leaf(
+                other, reader.take(length if length <= 64 else 32), depth, total, length
+            ), None
         case tag:
             skip = reader.number(1)
-            need(tag == 3 and skip <= _SKIP_MAX and depth + skip < _TRITS, "the end of the path is malformed")
+            need(
+                tag == 3 and skip <= _SKIP_MAX and depth + skip < _TRITS,
+                "the end of the path is malformed",
+            )
             skipped, flags, total = reader.take(-(-skip // 5)), reader.number(1), reader.take(8)
-            need(flags < 8 and skipped != _pack(_path(key)[depth : depth + skip]), "the key does not leave the path here")
-            return blake3(b"".join(_children(reader, flags, 3)) + _inner_tail(depth, skip, total, skipped)).digest(), None
+            need(
+                flags < 8 and skipped != _pack(_path(key)[depth : depth + skip]),
+                "the key does not leave the path here",
+            )
+            return blake3(
+                b"".join(_children(reader, flags, 3)) + _inner_tail(depth, skip, total, skipped)
+            ).digest(), None
 
 
 def _children(reader: Reader, flags: int, count: int) -> list[bytes]:
@@ -117,7 +146,9 @@ def _children(reader: Reader, flags: int, count: int) -> list[bytes]:
 
 
 def _leaf(key: bytes, field: bytes, depth: int, total: bytes, length: int) -> bytes:
-    return blake3(key + field.ljust(64, b"\0") + bytes([2, depth, 0]) + total + little(length, 21)).digest()
+    return blake3(
+        key + field.ljust(64, b"\0") + bytes([2, depth, 0]) + total + little(length, 21)
+    ).digest()
 
 
 def _inner_tail(depth: int, skip: int, total: bytes, skipped: bytes) -> bytes:
@@ -131,13 +162,19 @@ def _path(key: bytes) -> list[int]:
 
 
 def _pack(trits: list[int]) -> bytes:
-    return bytes(sum(trit * weight for trit, weight in zip(trits[at:], (81, 27, 9, 3, 1))) for at in range(0, len(trits), 5))
+    return bytes(
+        sum(trit * weight for trit, weight in zip(trits[at:], (81, 27, 9, 3, 1)))
+        for at in range(0, len(trits), 5)
+    )
 
 
 def _history_root(proof: bytes, entry: bytes, index: int, size: int) -> bytes:
     """Follows an inclusion proof of RFC 9162."""
     reader = Reader(proof)
-    need((reader.number(8), reader.number(8)) == (index, size) and index < size, "the history proof is for another epoch")
+    need(
+        (reader.number(8), reader.number(8)) == (index, size) and index < size,
+        "the history proof is for another epoch",
+    )
     node = blake3(entry, key=b"smt-trie history leaf BLAKE3 k 1").digest()
     while size > 1:
         if index % 2 or index < size - 1:
@@ -151,7 +188,17 @@ def _history_root(proof: bytes, entry: bytes, index: int, size: int) -> bytes:
 def _finish(midstate: bytes, block: bytes) -> bytes:
     """BLAKE3 of 128 bytes, from the chaining value after the first 64. The library offers no way to begin there."""
     length, chunk_end_and_root = 64, 10
-    state = [*struct.unpack("<8I", midstate), 0x6A09E667, 0xBB67AE85, 0x3C6EF372, 0xA54FF53A, 0, 0, length, chunk_end_and_root]
+    state = [
+        *struct.unpack("<8I", midstate),
+        0x6A09E667,
+        0xBB67AE85,
+        0x3C6EF372,
+        0xA54FF53A,
+        0,
+        0,
+        length,
+        chunk_end_and_root,
+    ]
     words = list(struct.unpack("<16I", block))
     columns = [(0, 4, 8, 12), (1, 5, 9, 13), (2, 6, 10, 14), (3, 7, 11, 15)]
     diagonals = [(0, 5, 10, 15), (1, 6, 11, 12), (2, 7, 8, 13), (3, 4, 9, 14)]

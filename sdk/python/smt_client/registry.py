@@ -17,9 +17,15 @@ MODULE_BYTES_MAX = 512 << 10
 PART_BYTES = 64_000
 FUEL_MAX = 60_000_000
 _UPLOAD, _PUBLISH, _CREATE, _HAND_OVER, _GIVE_GAS = 1, 2, 3, 12, 13
-_BUY_STORAGE = "; buy storage for the signer's key with `wallet.buy_storage` or `smt-node object fund`"
+_BUY_STORAGE = (
+    "; buy storage for the signer's key with `wallet.buy_storage` or `smt-node object fund`"
+)
 #: What is added to the errors of these kinds.
-_ADVICE = {"no_gas": "; in code, buy gas for the signer's key with `wallet.buy_gas`", "state_full": _BUY_STORAGE, "too_few_units": _BUY_STORAGE}
+_ADVICE = {
+    "no_gas": "; in code, buy gas for the signer's key with `wallet.buy_gas`",
+    "state_full": _BUY_STORAGE,
+    "too_few_units": _BUY_STORAGE,
+}
 
 
 class Registry:
@@ -31,9 +37,13 @@ class Registry:
 
     async def publish(self, module: bytes, signer: Signer, wait: Wait) -> str:
         if not isinstance(module, bytes) or not module.startswith(b"\0asm"):
-            raise invalid("a module is the bytes of a .wasm file, as `smt-node object build` makes it")
+            raise invalid(
+                "a module is the bytes of a .wasm file, as `smt-node object build` makes it"
+            )
         if len(module) > MODULE_BYTES_MAX:
-            raise invalid(f"the module has {len(module)} bytes; at most {MODULE_BYTES_MAX} are allowed")
+            raise invalid(
+                f"the module has {len(module)} bytes; at most {MODULE_BYTES_MAX} are allowed"
+            )
         program = digest("smt 2026-12-22 program", module)
         async with self._endpoints.within(wait):
             if await self._is_published(program, module, wait):
@@ -44,7 +54,15 @@ class Registry:
         await self._call(signer, _PUBLISH, [program, len(parts)], wait)
         return program.hex()
 
-    async def create(self, program: str, signer: Signer, form: t.Form[Any], values: Sequence[Any], near: Address | None, wait: Wait) -> Address:
+    async def create(
+        self,
+        program: str,
+        signer: Signer,
+        form: t.Form[Any],
+        values: Sequence[Any],
+        near: Address | None,
+        wait: Wait,
+    ) -> Address:
         name = unhex(program) if isinstance(program, str) else None
         if name is None or len(name) != 32:
             raise invalid("a program is named by 64 hex digits, as `publish` returns them")
@@ -52,9 +70,14 @@ class Registry:
             prefix = (await self._endpoints.network(wait)).prefix
         arguments = form.write(values, prefix)
         if near is None:
-            return t.address.decode(await self._call(signer, _CREATE, [name, arguments] if values else [name], wait), prefix)
+            return t.address.decode(
+                await self._call(signer, _CREATE, [name, arguments] if values else [name], wait),
+                prefix,
+            )
         beside = address_bytes(near, prefix)
-        return t.address.decode(await self._call(signer, _CREATE, [name, arguments, beside], wait, beside), prefix)
+        return t.address.decode(
+            await self._call(signer, _CREATE, [name, arguments, beside], wait, beside), prefix
+        )
 
     async def hand_over(self, object: Address, owner: Address, signer: Signer, wait: Wait) -> None:
         async with self._endpoints.within(wait):
@@ -75,10 +98,19 @@ class Registry:
             network = await self._endpoints.network(wait)
             return address_text(network.registry(network.shard_of(beside)), network.prefix)
 
-    async def _call(self, signer: Signer, method: int, values: list[object], wait: Wait, beside: bytes | None = None) -> bytes:
+    async def _call(
+        self,
+        signer: Signer,
+        method: int,
+        values: list[object],
+        wait: Wait,
+        beside: bytes | None = None,
+    ) -> bytes:
         registry = await self.address(wait, beside)
         try:
-            return await self._calls.operate(signer, registry, method, check_length(cbor2.dumps(values)), wait, FUEL_MAX)
+            return await self._calls.operate(
+                signer, registry, method, check_length(cbor2.dumps(values)), wait, FUEL_MAX
+            )
         except SmtError as error:
             error.message += _ADVICE.get(error.kind, "")
             raise
@@ -87,7 +119,9 @@ class Registry:
         """Only saves an upload, so any doubt means no."""
         if await self._find(wait) == self._address:
             with contextlib.suppress(SmtError):
-                return (await self._endpoints.ask("smt_getProgram", program=program.hex())).hex("module") == module
+                return (await self._endpoints.ask("smt_getProgram", program=program.hex())).hex(
+                    "module"
+                ) == module
         return False
 
     async def _find(self, wait: Wait) -> Address:

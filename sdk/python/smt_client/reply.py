@@ -62,18 +62,34 @@ class Reply:
         return Reply(self.fields.get(name))
 
     def parts(self, name: str, optional: bool = False) -> list["Reply"]:
-        return [] if optional and not self.has(name) else [Reply(part) for part in self._get(name, list)]
+        return (
+            []
+            if optional and not self.has(name)
+            else [Reply(part) for part in self._get(name, list)]
+        )
 
     def texts(self, name: str) -> list[str]:
         """An absent list is empty."""
-        return [Reply({name: text}).text(name) for text in self._get(name, list)] if self.has(name) else []
+        return (
+            [Reply({name: text}).text(name) for text in self._get(name, list)]
+            if self.has(name)
+            else []
+        )
 
     def error(self) -> SmtError:
         """The error in the field `error`."""
         error = self.part("error")
         data = error.part("data")
-        said = itertools.islice(data.part("details").fields.items(), _DETAILS_MAX) if data.has("details") else ()
-        details = {name[:_TEXT_CHARACTERS_MAX]: text[:_TEXT_CHARACTERS_MAX] for name, text in said if isinstance(text, str)}
+        said = (
+            itertools.islice(data.part("details").fields.items(), _DETAILS_MAX)
+            if data.has("details")
+            else ()
+        )
+        details = {
+            name[:_TEXT_CHARACTERS_MAX]: text[:_TEXT_CHARACTERS_MAX]
+            for name, text in said
+            if isinstance(text, str)
+        }
         refused = data.text("kind") == "refused"
         kind = data.text("kind")[:_TEXT_CHARACTERS_MAX]
         return SmtError(

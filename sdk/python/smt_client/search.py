@@ -49,15 +49,31 @@ class _Span(NamedTuple):
 
 def nonce_of(payer: bytes, key: str) -> int:
     """The nonce of the payment with an idempotency key. `payer` is a public key."""
-    return int.from_bytes(digest("smt 2026-12-30 idempotency key", payer, key.encode())[:8], "little")
+    return int.from_bytes(
+        digest("smt 2026-12-30 idempotency key", payer, key.encode())[:8], "little"
+    )
 
 
 class Search:
     """One search, for any number of nonces. Its caller is `within` the wait that it passes."""
 
-    def __init__(self, endpoints: Endpoints, network: Network, store: Store, evidence: Evidence, payer: bytes, ancestors: list[Store]) -> None:
+    def __init__(
+        self,
+        endpoints: Endpoints,
+        network: Network,
+        store: Store,
+        evidence: Evidence,
+        payer: bytes,
+        ancestors: list[Store],
+    ) -> None:
         self._ancestors = ancestors
-        self._endpoints, self._network, self._store, self._evidence, self._payer = endpoints, network, store, evidence, payer
+        self._endpoints, self._network, self._store, self._evidence, self._payer = (
+            endpoints,
+            network,
+            store,
+            evidence,
+            payer,
+        )
         #: An epoch that has passed.
         self._epoch = 0
         #: What is proven, in descending order.
@@ -72,7 +88,9 @@ class Search:
         self._fetched: dict[int, Payment] = {}
         self._found: dict[int, Payment] = {}
 
-    async def find(self, next_seq: int, nonces: Iterable[int], period: float, wait: Wait) -> dict[int, Payment]:
+    async def find(
+        self, next_seq: int, nonces: Iterable[int], period: float, wait: Wait
+    ) -> dict[int, Payment]:
         """The payments below `next_seq` that have one of these nonces, by nonce. The others are proven to be unused within the period."""
         self._wanted = set(nonces)
         stored = await self._store.searched(self._payer)
@@ -82,9 +100,15 @@ class Search:
             self._epoch, self._spans = epoch, [_Span(*span) for span in spans]
         wait.explain = self._failed
         try:
-            await self._endpoints.repeat(lambda: self._walk(next_seq, self._epochs_in(period)), wait, self._may_pass)
+            await self._endpoints.repeat(
+                lambda: self._walk(next_seq, self._epochs_in(period)), wait, self._may_pass
+            )
         except SmtError as error:
-            raise error if error.kind in ("closed", "store") and not error.from_node else self._failed(error) from None
+            raise (
+                error
+                if error.kind in ("closed", "store") and not error.from_node
+                else self._failed(error)
+            ) from None
         finally:
             if self._is_worth_storing:
                 await self._keep(self._epochs_in(max(period, IDEMPOTENCY_PERIOD_SECONDS)))
@@ -115,7 +139,9 @@ class Search:
                 self._found[span.nonce] = self._fetched.pop(span.first)
             elif span.end >= self._reached:
                 if passed >= _SPANS_MAX:
-                    raise SmtError("unsearched", f"other devices have made over {_SPANS_MAX} payments since")
+                    raise SmtError(
+                        "unsearched", f"other devices have made over {_SPANS_MAX} payments since"
+                    )
                 self._reached, settled_by, passed = span.first, span.epoch, passed + 1
             elif own := await self._own(span.end):
                 self._spans.insert(at, own)
@@ -124,14 +150,18 @@ class Search:
                 self._epoch = max(self._epoch, await self._evidence.epoch())
                 has_epoch = self._is_worth_storing = True
             else:
-                self._spans[at:at] = await self._fetch_or_end(min(_PAGE_MAX, self._reached - span.end))
+                self._spans[at:at] = await self._fetch_or_end(
+                    min(_PAGE_MAX, self._reached - span.end)
+                )
 
     async def _fetch_or_end(self, limit: int) -> list[_Span]:
         """No node has the payments from before a restart, so the search ends at the newest one that this device has signed."""
         try:
             return await self._fetch(limit)
         except SmtError as error:
-            if error.kind == "pruned" and any([await old.has(self._payer, self._reached - 1) for old in self._ancestors]):
+            if error.kind == "pruned" and any(
+                [await old.has(self._payer, self._reached - 1) for old in self._ancestors]
+            ):
                 return [_Span(0, self._reached, 0)]
             raise
 
@@ -139,7 +169,9 @@ class Search:
         """The span of the journal's own payments that come next, down to `floor`. The journal knows their keys."""
         end = first = self._reached
         receipt = b""
-        while first > floor and (paid := await self._store.paid_before(self._payer, first, min(_PAGE_MAX, first - floor))):
+        while first > floor and (
+            paid := await self._store.paid_before(self._payer, first, min(_PAGE_MAX, first - floor))
+        ):
             first, receipt = first - len(paid), paid[-1]
         if first == end:
             return None
@@ -149,15 +181,25 @@ class Search:
     async def _fetch(self, limit: int) -> list[_Span]:
         """The spans of the seqs that come next: at least one, and at most `limit`."""
         found = await self._evidence.receipts(self._reached, limit)
-        spans = [_Span(paid.seq, paid.seq + 1, paid.epoch, Record.read(Reader(paid.signed)).nonce) for paid in found]
-        self._fetched |= {paid.seq: paid for paid, span in zip(found, spans) if span.nonce in self._wanted}
+        spans = [
+            _Span(paid.seq, paid.seq + 1, paid.epoch, Record.read(Reader(paid.signed)).nonce)
+            for paid in found
+        ]
+        self._fetched |= {
+            paid.seq: paid for paid, span in zip(found, spans) if span.nonce in self._wanted
+        }
         return spans or [_Span(self._reached - 1, self._reached, _NEVER)]
 
     async def _keep(self, epochs: float) -> None:
         """Stores the spans that a search of so many epochs reaches. Neighbours without a nonce are joined."""
         spans: list[_Span] = []
         for span in self._spans:
-            if spans and spans[-1].first == span.end and spans[-1].nonce is None and span.nonce is None:
+            if (
+                spans
+                and spans[-1].first == span.end
+                and spans[-1].nonce is None
+                and span.nonce is None
+            ):
                 above = spans.pop()
                 span = _Span(span.first, above.end, min(span.epoch, above.epoch))
             spans.append(span)

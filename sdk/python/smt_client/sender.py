@@ -57,14 +57,18 @@ async def account(endpoints: Endpoints, address: Address, next_seq: int) -> Acco
             raise
         said = Account(0, 0)
     if said.next_seq < next_seq:
-        raise SmtError("not_yet", "this replica has not applied the wallet's last payment yet", True)
+        raise SmtError(
+            "not_yet", "this replica has not applied the wallet's last payment yet", True
+        )
     return said
 
 
 class Sender:
     """One account in one network. Its callers are `within` the wait that they pass."""
 
-    def __init__(self, endpoints: Endpoints, network: Network, store: Store, signer: Signer, payer: bytes) -> None:
+    def __init__(
+        self, endpoints: Endpoints, network: Network, store: Store, signer: Signer, payer: bytes
+    ) -> None:
         self.network, self.store, self.payer = network, store, payer
         self.address = address_text(account_of(payer), network.prefix)
         self.evidence = Evidence(endpoints, network, store, account_of(payer))
@@ -74,7 +78,9 @@ class Sender:
         #: The journals of the networks that this one continues.
         self.ancestors: list[Store] = []
 
-    async def prepare(self, requests: Requests, period: float, claims: contextlib.ExitStack, wait: Wait) -> tuple[list[Entry], bool]:
+    async def prepare(
+        self, requests: Requests, period: float, claims: contextlib.ExitStack, wait: Wait
+    ) -> tuple[list[Entry], bool]:
         """Returns the existing payments of some requests and True, or else signs and stores one for the first, or for each if a run is safe.
 
         It claims a keyless one.
@@ -85,16 +91,32 @@ class Sender:
             while not (earlier := await self._earlier(requests, claims)):
                 next_seq, nonces, found = await self._plan(requests, period, wait)
                 last = await self.store.last(self.payer) if self.is_current else None
-                self.is_current = last is not None and last.record.seq + 1 == next_seq and last.outcome not in (None, VOID)
+                self.is_current = (
+                    last is not None
+                    and last.record.seq + 1 == next_seq
+                    and last.outcome not in (None, VOID)
+                )
                 if found:
                     # If this journal has lost a seq to such a payment, it has no place for it. A later call finds it by searching again.
                     await self.store.adopt(found)
                     return found, True
-                is_run = self.is_current and len(requests) > 1 and await self.evidence.is_recently_unused(next_seq)
+                is_run = (
+                    self.is_current
+                    and len(requests) > 1
+                    and await self.evidence.is_recently_unused(next_seq)
+                )
                 entries = []
-                for seq, (key, terms) in enumerate(list(requests.items())[: None if is_run else 1], next_seq):
+                for seq, (key, terms) in enumerate(
+                    list(requests.items())[: None if is_run else 1], next_seq
+                ):
                     record = Record(self.network.number, self.payer, seq, terms, nonces[key])
-                    entries.append(Entry(record, record.encode() + await signature(self._signer, self.payer, record.id), key))
+                    entries.append(
+                        Entry(
+                            record,
+                            record.encode() + await signature(self._signer, self.payer, record.id),
+                            key,
+                        )
+                    )
                     if key is None:
                         self.store.claim(record.id, claims)
                 if await self.store.record(entries):
@@ -108,14 +130,20 @@ class Sender:
             if new := {key: terms for key, terms in requests.items() if key not in known}:
                 await self._plan(new, period, wait)
 
-    async def unclaimed(self, claims: contextlib.ExitStack, terms: Terms | None = None) -> list[Entry]:
+    async def unclaimed(
+        self, claims: contextlib.ExitStack, terms: Terms | None = None
+    ) -> list[Entry]:
         """Claims and returns the open payments that no live caller waits for; with `terms`, the first keyless one that has them."""
         ids = set()
         for entry in await self.store.open_payments(self.payer):
             if terms is None:
                 if entry.idempotency_key is not None or self.store.claim(entry.record.id, claims):
                     ids.add(entry.record.id)
-            elif entry.idempotency_key is None and entry.record.terms == terms and self.store.claim(entry.record.id, claims):
+            elif (
+                entry.idempotency_key is None
+                and entry.record.terms == terms
+                and self.store.claim(entry.record.id, claims)
+            ):
                 ids.add(entry.record.id)
                 if await self._still_open(ids):
                     break
@@ -130,42 +158,85 @@ class Sender:
             try:
                 return verify_reply(self.network, payment, stored)
             except Unproven as error:
-                raise SmtError("store", f"the journal has a reply that does not verify: {error}") from None
+                raise SmtError(
+                    "store", f"the journal has a reply that does not verify: {error}"
+                ) from None
         # The wait may be long, and later payments need not repeat what is proven.
         await self.store.settle([(entry, payment.receipt)])
-        reply = await self._endpoints.repeat(lambda: reply_to(self._endpoints, self.network, payment), wait, is_unproven)
+        reply = await self._endpoints.repeat(
+            lambda: reply_to(self._endpoints, self.network, payment), wait, is_unproven
+        )
         await self.store.keep_reply(entry, reply.receipt)
         return reply
 
     async def _still_open(self, ids: set[bytes]) -> list[Entry]:
         """A payment may have been reported just before its claim was free."""
-        return [entry for entry in await self.store.open_payments(self.payer) if entry.record.id in ids] if ids else []
+        return (
+            [
+                entry
+                for entry in await self.store.open_payments(self.payer)
+                if entry.record.id in ids
+            ]
+            if ids
+            else []
+        )
 
     async def _earlier(self, requests: Requests, claims: contextlib.ExitStack) -> list[Entry]:
-        return (await self.unclaimed(claims, requests[None]))[:1] if None in requests else await self._keyed(requests)
+        return (
+            (await self.unclaimed(claims, requests[None]))[:1]
+            if None in requests
+            else await self._keyed(requests)
+        )
 
     async def _keyed(self, requests: Requests) -> list[Entry]:
         """The payments that have the keys of some of the requests, except for void ones."""
         entries = await self.store.by_keys(self.payer, [key for key in requests if key is not None])
         await self.store.free_keys([entry for entry in entries if entry.outcome == VOID])
-        return [_with_terms(entry, requests[entry.idempotency_key]) for entry in entries if entry.outcome != VOID]
+        return [
+            _with_terms(entry, requests[entry.idempotency_key])
+            for entry in entries
+            if entry.outcome != VOID
+        ]
 
-    async def _plan(self, requests: Requests, period: float, wait: Wait) -> tuple[int, dict[str | None, int], list[Entry]]:
+    async def _plan(
+        self, requests: Requests, period: float, wait: Wait
+    ) -> tuple[int, dict[str | None, int], list[Entry]]:
         """Returns the next seq, the nonces, and the payments that other devices have made. The account must afford all the others."""
         said, found, amounts = await self._next(wait), [], []
-        nonces = {key: secrets.randbits(64) if key is None else nonce_of(self.payer, key) for key in requests}
+        nonces = {
+            key: secrets.randbits(64) if key is None else nonce_of(self.payer, key)
+            for key in requests
+        }
         await self._check_ancestors(requests, said.next_seq)
-        search = Search(self._endpoints, self.network, self.store, self.evidence, self.payer, self.ancestors)
-        searched = await search.find(said.next_seq, nonces.values(), period, wait) if None not in requests and period > 0 else {}
+        search = Search(
+            self._endpoints, self.network, self.store, self.evidence, self.payer, self.ancestors
+        )
+        searched = (
+            await search.find(said.next_seq, nonces.values(), period, wait)
+            if None not in requests and period > 0
+            else {}
+        )
         for key, terms in requests.items():
             if paid := searched.get(nonces[key]):
-                found.append(_with_terms(Entry(Record.read(Reader(paid.signed)), paid.signed, key, paid.receipt), terms))
+                found.append(
+                    _with_terms(
+                        Entry(Record.read(Reader(paid.signed)), paid.signed, key, paid.receipt),
+                        terms,
+                    )
+                )
             else:
                 amounts.append(terms.amount)
         count, amount, fees = len(amounts), sum(amounts), len(amounts) * self.network.fee
         if said.balance < amount + fees:
-            needs = f"the payment needs {amount} and a fee of" if count == 1 else f"the {count} payments need {amount} and fees of"
-            raise SmtError("insufficient_funds", f"the account has {said.balance}, {needs} {fees}; nothing was signed")
+            needs = (
+                f"the payment needs {amount} and a fee of"
+                if count == 1
+                else f"the {count} payments need {amount} and fees of"
+            )
+            raise SmtError(
+                "insufficient_funds",
+                f"the account has {said.balance}, {needs} {fees}; nothing was signed",
+            )
         return said.next_seq, nonces, found
 
     async def _check_ancestors(self, requests: Requests, next_seq: int) -> None:
@@ -173,11 +244,19 @@ class Sender:
         for old in self.ancestors:
             entries = await old.by_keys(self.payer, [key for key in requests if key is not None])
             if None in requests:
-                keyless = [entry for entry in await old.open_payments(self.payer) if entry.idempotency_key is None]
+                keyless = [
+                    entry
+                    for entry in await old.open_payments(self.payer)
+                    if entry.idempotency_key is None
+                ]
                 entries += [entry for entry in keyless if entry.record.terms == requests[None]]
             for entry in entries:
                 seq = entry.record.seq
-                if entry.outcome == VOID or next_seq <= seq or await self.store.paid_before(self.payer, seq + 1, 1):
+                if (
+                    entry.outcome == VOID
+                    or next_seq <= seq
+                    or await self.store.paid_before(self.payer, seq + 1, 1)
+                ):
                     continue
                 advice = f"Use another idempotency key than {entry.idempotency_key!r} for another payment"
                 if entry.idempotency_key is None:
@@ -207,7 +286,11 @@ class Sender:
                 proven = max(proven, await self.evidence.next_seq())
             # If the key was just used elsewhere, the proof takes an epoch.
             if said.next_seq != proven:
-                raise SmtError("not_yet", f"the endpoint says that the next seq is {said.next_seq}, but can prove only {proven}", True)
+                raise SmtError(
+                    "not_yet",
+                    f"the endpoint says that the next seq is {said.next_seq}, but can prove only {proven}",
+                    True,
+                )
             return said
 
         return await self._endpoints.repeat(attempt, wait, is_unproven)
@@ -226,7 +309,12 @@ def _with_terms(entry: Entry, terms: Terms) -> Entry:
     """Passes the payment of an idempotency key, unless it has other terms."""
     if entry.record.terms != terms:
         details = {"id": entry.record.id.hex(), "idempotency_key": entry.idempotency_key or ""}
-        raise SmtError("idempotency_mismatch", "the idempotency key names a payment with other terms", False, details)
+        raise SmtError(
+            "idempotency_mismatch",
+            "the idempotency key names a payment with other terms",
+            False,
+            details,
+        )
     return entry
 
 

@@ -80,16 +80,23 @@ class AsyncStream(Generic[_T]):
         """The next item, or an error after which the stream goes on."""
         self._loop = self._loop or asyncio.get_running_loop()
         if self._loop is not asyncio.get_running_loop():
-            raise SmtError("closed", "the stream belongs to another process or event loop: start a new one here")
+            raise SmtError(
+                "closed",
+                "the stream belongs to another process or event loop: start a new one here",
+            )
         if self._ended is None:
             async with self._endpoints.within(wait):
                 if not self._pending:
                     self._pending.append(asyncio.create_task(_next(self._source)))
                     # Nobody may be there to take its exception.
-                    self._pending[0].add_done_callback(lambda task: task.cancelled() or task.exception())
+                    self._pending[0].add_done_callback(
+                        lambda task: task.cancelled() or task.exception()
+                    )
                 await asyncio.wait(self._pending)
             task = self._pending.pop()
-            self._ended = self._ended or (StopAsyncIteration() if task.cancelled() else task.exception())
+            self._ended = self._ended or (
+                StopAsyncIteration() if task.cancelled() else task.exception()
+            )
             if self._ended is None:
                 return task.result()
         raise self._ended

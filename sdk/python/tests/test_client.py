@@ -23,7 +23,19 @@ from websockets.asyncio.server import serve
 from websockets.exceptions import ConnectionClosed
 
 import smt_client
-from smt_client import AsyncConnection, AsyncSharedObject, AsyncWallet, Connection, Journal, Key, Payout, SharedObject, SmtError, Wallet, t
+from smt_client import (
+    AsyncConnection,
+    AsyncSharedObject,
+    AsyncWallet,
+    Connection,
+    Journal,
+    Key,
+    Payout,
+    SharedObject,
+    SmtError,
+    Wallet,
+    t,
+)
 
 sys.path.append(str(Path(__file__).resolve().parents[3] / "node/tests"))
 from system.launcher import Dev  # noqa: E402
@@ -60,7 +72,10 @@ def get(table, name):
 def in_forks(count, work):
     """Runs `work(number)` in forked processes at once, and returns the results."""
     results = FORK.Queue()
-    workers = [FORK.Process(target=lambda number: results.put(work(number)), args=[number]) for number in range(count)]
+    workers = [
+        FORK.Process(target=lambda number: results.put(work(number)), args=[number])
+        for number in range(count)
+    ]
     for worker in workers:
         worker.start()
     found = [results.get(timeout=60) for _ in workers]
@@ -72,15 +87,28 @@ def in_forks(count, work):
 class Blocking(unittest.TestCase):
     def setUp(self):
         self.connection, self.key = self.enterContext(Connection(URL)), Key.make()
-        self.table, self.wallet = SharedObject(self.connection, TABLE, self.key), Wallet(self.connection, self.key, FOLDER)
+        self.table, self.wallet = (
+            SharedObject(self.connection, TABLE, self.key),
+            Wallet(self.connection, self.key, FOLDER),
+        )
 
     def test_answers_that_are_watched_together_belong_to_one_state(self):
-        rows = self.table.ask(5, t.tuple(t.string, t.u32), ["join", 1], t.list(t.tuple(t.string, t.string)))
-        self.assertRaisesRegex(SmtError, "same object and key", rows.watch_with, get(SharedObject(self.connection, TABLE), "joint"))
+        rows = self.table.ask(
+            5, t.tuple(t.string, t.u32), ["join", 1], t.list(t.tuple(t.string, t.string))
+        )
+        self.assertRaisesRegex(
+            SmtError,
+            "same object and key",
+            rows.watch_with,
+            get(SharedObject(self.connection, TABLE), "joint"),
+        )
         add(self.table, "joint")
         writer = threading.Thread(target=lambda: [add(self.table, "joint") for _ in range(49)])
         # A change may end with the answer of a watch that is not joined.
-        with rows.watch_with(get(self.table, "joint"), get(self.table, "absent")) as joined, get(self.table, "joint").watch() as other:
+        with (
+            rows.watch_with(get(self.table, "joint"), get(self.table, "absent")) as joined,
+            get(self.table, "joint").watch() as other,
+        ):
             next(other)
             writer.start()
             total = None
@@ -115,7 +143,9 @@ class Blocking(unittest.TestCase):
         self.wallet.faucet(100)
 
         def work(_):
-            return self.wallet.pay(PAYEE, 1).id, self.wallet.pay(PAYEE, 10, idempotency_key="one").id
+            return self.wallet.pay(PAYEE, 1).id, self.wallet.pay(
+                PAYEE, 10, idempotency_key="one"
+            ).id
 
         keyless, keyed = zip(*in_forks(4, work))
         self.assertEqual((len(set(keyless)), len(set(keyed)), self.wallet.balance()), (4, 1, 86))
@@ -128,7 +158,9 @@ class Blocking(unittest.TestCase):
 
     def test_a_watch_can_call_when_it_fails_and_ends_when_another_thread_closes(self):
         failures = []
-        wrong = self.table.ask(4, t.tuple(t.string), ["nothing"], t.u8).watch(lambda error: failures.append(add(self.table, error.kind)))
+        wrong = self.table.ask(4, t.tuple(t.string), ["nothing"], t.u8).watch(
+            lambda error: failures.append(add(self.table, error.kind))
+        )
         self.assertRaisesRegex(SmtError, "timeout", wrong.next, 0.5)
         self.assertEqual(failures, [1])
         threading.Timer(0.1, wrong.close).start()
@@ -162,13 +194,25 @@ class Blocking(unittest.TestCase):
                 wallet.faucet(1)
                 print(wallet.pay(sys.argv[2], 1).amount)
             threading.Thread(target=work).start()"""
-        env = os.environ | {"SMT_WALLET_DIR": f"{FOLDER}/default", "PYTHONPATH": str(Path(smt_client.__file__).parents[1])}
-        done = subprocess.run([sys.executable, "-c", script, URL, PAYEE], env=env, capture_output=True, text=True, timeout=60)
+        env = os.environ | {
+            "SMT_WALLET_DIR": f"{FOLDER}/default",
+            "PYTHONPATH": str(Path(smt_client.__file__).parents[1]),
+        }
+        done = subprocess.run(
+            [sys.executable, "-c", script, URL, PAYEE],
+            env=env,
+            capture_output=True,
+            text=True,
+            timeout=60,
+        )
         self.assertEqual((done.stdout, done.stderr), ("1\n", ""))
         self.assertEqual(Path(FOLDER, "default").stat().st_mode & 0o777, 0o700)
 
     def test_the_copy_beside_a_generated_client_has_every_file(self):
-        listed = re.search(r"const PYTHON(?s:.*?)\n\);", (Path(__file__).parents[3] / "node/src/object/template.rs").read_text("utf-8"))[0]
+        listed = re.search(
+            r"const PYTHON(?s:.*?)\n\);",
+            (Path(__file__).parents[3] / "node/src/object/template.rs").read_text("utf-8"),
+        )[0]
         for file in Path(smt_client.__file__).parent.glob("*.*"):
             self.assertIn(f'"{file.name}"', listed)
 
@@ -181,8 +225,13 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
         self.held, self.arrived = None, asyncio.Event()
         server = await self.enterAsyncContext(serve(self.relay, "127.0.0.1", 0))
         self.url, self.key = f"ws://127.0.0.1:{server.sockets[0].getsockname()[1]}", Key.make()
-        self.connection = await self.enterAsyncContext(AsyncConnection(self.url, journal=f"{FOLDER}/{self.id()}"))
-        self.table, self.wallet = AsyncSharedObject(self.connection, TABLE, self.key), AsyncWallet(self.connection, self.key, FOLDER)
+        self.connection = await self.enterAsyncContext(
+            AsyncConnection(self.url, journal=f"{FOLDER}/{self.id()}")
+        )
+        self.table, self.wallet = (
+            AsyncSharedObject(self.connection, TABLE, self.key),
+            AsyncWallet(self.connection, self.key, FOLDER),
+        )
 
     async def relay(self, client):
         hidden = set()
@@ -215,15 +264,27 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
         await self.wallet.faucet(100)
         first = await self.stuck("smt_submitTransaction", self.wallet.pay(PAYEE, 1))
         second = await self.wallet.pay(PAYEE, 1)
-        self.assertEqual((second.seq, second.replayed, await self.wallet.finish_payments()), (1, False, []))
+        self.assertEqual(
+            (second.seq, second.replayed, await self.wallet.finish_payments()), (1, False, [])
+        )
         first.cancel()
         await asyncio.wait([first])
         again = await self.wallet.pay(PAYEE, 1)
-        self.assertEqual((again.seq, again.replayed, await self.wallet.open_payments(), await self.wallet.balance()), (0, True, [], 98))
+        self.assertEqual(
+            (
+                again.seq,
+                again.replayed,
+                await self.wallet.open_payments(),
+                await self.wallet.balance(),
+            ),
+            (0, True, [], 98),
+        )
 
     async def test_closing_tells_what_is_signed_from_what_is_not(self):
         await self.wallet.faucet(100)
-        signed = await self.stuck("smt_submitTransaction", self.wallet.pay(PAYEE, 1, idempotency_key="a"))
+        signed = await self.stuck(
+            "smt_submitTransaction", self.wallet.pay(PAYEE, 1, idempotency_key="a")
+        )
         self.held = "smt_submitTransaction"
         unsigned = asyncio.create_task(self.wallet.pay(PAYEE, 2))
         await asyncio.sleep(0.1)
@@ -238,14 +299,21 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
         call.cancel()
         await asyncio.wait([call])
         self.assertEqual([answer for _, answer in await self.connection.finish_calls()], [b"\x01"])
-        self.assertEqual((await self.connection.open_calls(), await add(self.table, "cancelled")), ([], 2))
+        self.assertEqual(
+            (await self.connection.open_calls(), await add(self.table, "cancelled")), ([], 2)
+        )
 
     async def test_concurrent_calls_run_in_order_and_a_stream_loses_none_to_cancellation(self):
         async with self.table.operations() as operations:
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(anext(operations), 0.05)
-            self.assertEqual(await asyncio.gather(*(add(self.table, "order") for _ in range(10))), list(range(1, 11)))
-            self.assertEqual([(await operations.next(30)).answer[0] for _ in range(10)], list(range(1, 11)))
+            self.assertEqual(
+                await asyncio.gather(*(add(self.table, "order") for _ in range(10))),
+                list(range(1, 11)),
+            )
+            self.assertEqual(
+                [(await operations.next(30)).answer[0] for _ in range(10)], list(range(1, 11))
+            )
 
     async def test_a_signer_that_fails_in_a_later_run_does_not_hide_the_earlier_one(self):
         key, signatures = self.key, iter(range(1000))
@@ -260,7 +328,9 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
 
         await self.wallet.faucet(2000)
         payouts = [Payout(payee=PAYEE, amount=1, idempotency_key=str(at)) for at in range(1002)]
-        results = await AsyncWallet(self.connection, Tiring(), Journal.in_memory()).pay_many(payouts, timeout=120)
+        results = await AsyncWallet(self.connection, Tiring(), Journal.in_memory()).pay_many(
+            payouts, timeout=120
+        )
         self.assertEqual([paid.seq for paid in results[:1000]], list(range(1000)))
         self.assertEqual([error.kind for error in results[1000:]], ["signer_failed"] * 2)
 
@@ -275,7 +345,12 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
                 return key.sign(id)
 
         await self.wallet.faucet(100)
-        paid = await AsyncWallet(self.connection, Remote(), FOLDER).pay(payee.address("smtdev"), 7, b"\xff")
+        paid = await AsyncWallet(self.connection, Remote(), FOLDER).pay(
+            payee.address("smtdev"), 7, b"\xff"
+        )
         came = await AsyncWallet(self.connection, payee, FOLDER).incoming().next(30)
         self.assertEqual((came.id, came.amount, came.memo), (paid.id, 7, b"\xff"))
-        self.assertEqual({entry.direction: entry.amount async for entry in self.wallet.history()}, {"in": 100, "out": 7})
+        self.assertEqual(
+            {entry.direction: entry.amount async for entry in self.wallet.history()},
+            {"in": 100, "out": 7},
+        )

@@ -19,8 +19,13 @@ def ending(end):
 
 class Currency(unittest.TestCase):
     def test_it_follows_the_access(self):
-        found = [(network.is_closed, network.currency) for network in map(ending, ["", "01", NAMED, "01" + NAMED])]
-        self.assertEqual(found, [(False, None), (True, None), (False, ("Au", 6)), (True, ("Au", 6))])
+        found = [
+            (network.is_closed, network.currency)
+            for network in map(ending, ["", "01", NAMED, "01" + NAMED])
+        ]
+        self.assertEqual(
+            found, [(False, None), (True, None), (False, ("Au", 6)), (True, ("Au", 6))]
+        )
 
     def test_a_pool_follows_it(self):
         self.assertEqual([ending(end).currency for end in [POOL, NAMED + POOL]], [None, ("Au", 6)])
@@ -29,6 +34,14 @@ class Currency(unittest.TestCase):
                 ending(end)
 
     def test_it_has_one_form(self):
-        for end in ["00", "0101", "02", NAMED + "01", "020000000006", "0202000000413106", "0202000000417513"]:
+        for end in [
+            "00",
+            "0101",
+            "02",
+            NAMED + "01",
+            "020000000006",
+            "0202000000413106",
+            "0202000000417513",
+        ]:
             with self.subTest(end), self.assertRaises(Unproven):
                 ending(end)

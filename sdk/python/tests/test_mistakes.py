@@ -15,7 +15,11 @@ class Open:
 class Mistakes(unittest.TestCase):
     def test_a_wrong_variant_is_shown_unless_it_may_be_a_secret(self):
         for form in [t.choice("Open"), t.variants((Open, []), unknown=object)]:
-            for value, words in [("open", "not 'open'"), ("ab" * 32, "not this str"), (Open, "the class Open itself")]:
+            for value, words in [
+                ("open", "not 'open'"),
+                ("ab" * 32, "not this str"),
+                (Open, "the class Open itself"),
+            ]:
                 self.assertRaisesRegex(SmtError, words, form.write, value, "smt")
 
     def test_a_viewing_key_is_no_address_and_is_not_repeated(self):

@@ -14,6 +14,8 @@ class Pages(unittest.IsolatedAsyncioTestCase):
         def query(asked):
             self.assertEqual(asked.limit, 2)
             items, cursor = pages.pop(asked.after)
-            return SimpleNamespace(get=AsyncMock(return_value=SimpleNamespace(items=items, next=cursor)))
+            return SimpleNamespace(
+                get=AsyncMock(return_value=SimpleNamespace(items=items, next=cursor))
+            )
 
         self.assertEqual([row async for row in async_rows(query, size=2)], [1, 2, 3])

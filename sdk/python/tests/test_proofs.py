@@ -16,7 +16,11 @@ from smt_client.poseidon import poseidon
 from smt_client.reply import Reply
 
 ROOT = Path(__file__).parents[3]
-EXAMPLE = dict(re.findall(r"(?m)^\| (.+?) \| `(\w+)` \|$", (ROOT / "docs/reference/formats.md").read_text("utf-8")))
+EXAMPLE = dict(
+    re.findall(
+        r"(?m)^\| (.+?) \| `(\w+)` \|$", (ROOT / "docs/reference/formats.md").read_text("utf-8")
+    )
+)
 PAYER = bytes.fromhex(EXAMPLE["payer's address"])
 
 
@@ -40,13 +44,18 @@ HOME = bytes.fromhex(RECORDS["header"]["bytes"])[:9]
 
 def network():
     """Three shards, of which the first has the committee of the vectors."""
-    return Network("", bytes.fromhex("07000000 01 01 e8030000 03000000") + 3 * MEMBERS + bytes(4 + 4 + 22 + 1 + 4))
+    return Network(
+        "",
+        bytes.fromhex("07000000 01 01 e8030000 03000000") + 3 * MEMBERS + bytes(4 + 4 + 22 + 1 + 4),
+    )
 
 
 class Primitives(unittest.TestCase):
     def test_poseidon_is_that_of_circomlib(self):
         for case in vectors("consensus/crypto/vectors/poseidon.json")["hashes"]:
-            self.assertEqual(poseidon([int(element) for element in case["inputs"]]), int(case["hash"]))
+            self.assertEqual(
+                poseidon([int(element) for element in case["inputs"]]), int(case["hash"])
+            )
 
     def test_signatures_count_exactly_if_nodes_accept_them(self):
         cases = vectors("consensus/crypto/vectors/ed25519.json")
@@ -57,17 +66,28 @@ class Primitives(unittest.TestCase):
             self.assertFalse(is_signed(weak, bytes(32), weak + bytes(32)))
 
     def test_the_genesis_hash_covers_the_file(self):
-        file, headers = example("genesis file"), [example(f"header of shard {shard}, epoch 0") for shard in range(3)]
+        file, headers = (
+            example("genesis file"),
+            [example(f"header of shard {shard}, epoch 0") for shard in range(3)],
+        )
         supply = sum(int.from_bytes(header[81:89], "little") for header in headers)
         reply = Reply({"root": EXAMPLE["root of the global cut"], "supply": str(supply)})
         self.assertEqual(genesis_hash(file, reply), EXAMPLE["genesis hash"])
-        self.assertNotEqual(genesis_hash(file[:4] + b"\1" + file[5:], reply), EXAMPLE["genesis hash"])
+        self.assertNotEqual(
+            genesis_hash(file[:4] + b"\1" + file[5:], reply), EXAMPLE["genesis hash"]
+        )
         read = Network("", file)
-        self.assertEqual((read.number, read.prefix, read.level, read.is_development), (7, "smt", 1, False))
+        self.assertEqual(
+            (read.number, read.prefix, read.level, read.is_development), (7, "smt", 1, False)
+        )
 
     def test_a_genesis_has_one_key_for_proofs_or_two(self):
         file, key = example("genesis file"), b"\xaa" * 296
-        for purpose in (b"\2" + key + b"\0", b"\2" + key + b"\1" + key, b"\3\1" + key + b"\1" + key):
+        for purpose in (
+            b"\2" + key + b"\0",
+            b"\2" + key + b"\1" + key,
+            b"\3\1" + key + b"\1" + key,
+        ):
             self.assertEqual(Network("", file[:4] + purpose + file[5:]).level, 1)
 
     def test_a_development_genesis_with_the_number_of_another_network_has_value(self):
@@ -100,36 +120,63 @@ class Receipts(unittest.TestCase):
 class Headers(unittest.TestCase):
     def setUp(self):
         self.succession = Succession(Committee(HOME, 0, read_members(Reader(MEMBERS))))
-        self.hand_overs = [HandOver.read(Reader(bytes.fromhex(text))) for text in RECORDS["seats"]["hand_overs"]]
+        self.hand_overs = [
+            HandOver.read(Reader(bytes.fromhex(text))) for text in RECORDS["seats"]["hand_overs"]
+        ]
         reader = Reader(bytes.fromhex(RECORDS["header"]["certified"]))
         self.header, _links = Header.read(reader), reader.count(0)
-        self.signatures = [(reader.number(1), reader.take(128)[:64]) for _ in range(reader.number(4))]
+        self.signatures = [
+            (reader.number(1), reader.take(128)[:64]) for _ in range(reader.number(4))
+        ]
 
     def test_a_header_needs_a_quorum_of_different_replicas(self):
         self.succession.check_header(self.header, self.signatures)
         first, second = self.signatures
-        for wrong in [], [first], [first, first], [first, (second[0], first[1])], [first, (3, second[1])]:
+        for wrong in (
+            [],
+            [first],
+            [first, first],
+            [first, (second[0], first[1])],
+            [first, (3, second[1])],
+        ):
             self.assertRaises(Unproven, self.succession.check_header, self.header, wrong)
 
     def test_only_the_closing_header_of_a_closed_committee_counts(self):
         self.succession.follow(self.hand_overs)
         self.succession.check_header(self.hand_overs[0].header, self.hand_overs[0].signatures)
-        self.assertRaisesRegex(Unproven, "has closed", self.succession.check_header, self.header, self.signatures)
+        self.assertRaisesRegex(
+            Unproven, "has closed", self.succession.check_header, self.header, self.signatures
+        )
 
     def test_no_hand_over_can_be_left_out(self):
         self.assertRaises(Unproven, self.succession.follow, self.hand_overs[1:])
 
     def test_a_wallet_fetches_hand_overs_and_remembers_them(self):
         store, last = Journal.in_memory().store(""), self.hand_overs[1]
-        signatures = [{"replica": replica, "ed25519": signature.hex()} for replica, signature in last.signatures]
+        signatures = [
+            {"replica": replica, "ed25519": signature.hex()}
+            for replica, signature in last.signatures
+        ]
         header = last.encoding[: len(RECORDS["header"]["bytes"]) // 2].hex()
 
         class Endpoint:
             async def ask(self, method, **params):
-                return Reply({"hand_overs": RECORDS["seats"]["hand_overs"], "header": header, "signatures": signatures, "proof": ""})
+                return Reply(
+                    {
+                        "hand_overs": RECORDS["seats"]["hand_overs"],
+                        "header": header,
+                        "signatures": signatures,
+                        "proof": "",
+                    }
+                )
 
         # The header counts, so it is the proof that fails.
-        self.assertRaisesRegex(SmtError, "cut short", asyncio.run, Evidence(Endpoint(), network(), store, PAYER).next_seq())
+        self.assertRaisesRegex(
+            SmtError,
+            "cut short",
+            asyncio.run,
+            Evidence(Endpoint(), network(), store, PAYER).next_seq(),
+        )
         asyncio.run(Evidence(None, restarted := network(), store, PAYER).recall())
         self.assertEqual(restarted.succession(0).hand_overs, self.hand_overs)
 
@@ -138,7 +185,11 @@ class Proofs(unittest.TestCase):
     def test_every_kind_of_path_leads_to_its_root(self):
         tries = {trie["name"]: trie for trie in vectors("trie/vectors/roots.json")}
         for case in vectors("trie/vectors/proofs.json"):
-            trie, proof, key = tries[case["trie"]], bytes.fromhex(case["encoded"]), bytes.fromhex(case["key"])
+            trie, proof, key = (
+                tries[case["trie"]],
+                bytes.fromhex(case["encoded"]),
+                bytes.fromhex(case["key"]),
+            )
             value = proofs.trie_value(proof, bytes.fromhex(trie["hash"]), key, trie["root_depth"])
             self.assertEqual(value is not None, case["kind"] == "included", case)
 
@@ -150,7 +201,11 @@ class Proofs(unittest.TestCase):
             self.assertRaises(Unproven, proofs.next_seq, wrong, root, PAYER, 0)
 
     def test_a_seq_proof_names_what_has_taken_its_seq_only(self):
-        taken, skipped, root = example("seq proof of seq 0"), example("seq proof of seq 1"), example("state root of the seq proofs")
+        taken, skipped, root = (
+            example("seq proof of seq 0"),
+            example("seq proof of seq 1"),
+            example("state root of the seq proofs"),
+        )
         self.assertEqual(proofs.consumer(taken, root, 3, PAYER, 0), example("id"))
         self.assertIsNone(proofs.consumer(skipped, root, 3, PAYER, 1))
         for wrong in [*flipped(taken), skipped]:
@@ -162,7 +217,12 @@ class Texts(unittest.TestCase):
         key = Key.make()
         secret = key.export()
         self.assertNotIn(secret, repr(key) + repr(vars(key)))
-        for attempt in (address_bytes, secret, "smt"), (Key, secret + "0"), (t.u64.write, secret, ""), (key.address, secret):
+        for attempt in (
+            (address_bytes, secret, "smt"),
+            (Key, secret + "0"),
+            (t.u64.write, secret, ""),
+            (key.address, secret),
+        ):
             with self.assertRaises(SmtError) as raised:
                 attempt[0](*attempt[1:])
             self.assertNotIn(secret[:16], repr(raised.exception))

@@ -17,13 +17,21 @@ const app = await deploy("arena");
 const spectator = new Arena(new Connection(app.endpoint), app.object);
 const tick = async () => (await spectator.near([0, 0])).tick;
 const pay = (seconds: number) =>
-  json(start(["out/apps/payer.js", app.endpoint, String(seconds)], { stdio: ["ignore", "pipe", "inherit"] }, process.execPath).stdout!) as Promise<number[]>;
+  json(
+    start(
+      ["out/apps/payer.js", app.endpoint, String(seconds)],
+      { stdio: ["ignore", "pipe", "inherit"] },
+      process.execPath,
+    ).stdout!,
+  ) as Promise<number[]>;
 
 /** Real players sign on their own machines. Here all share one thread, which signing in JavaScript would fill. */
 function nativeKey(): Key {
   const { privateKey } = generateKeyPairSync("ed25519");
   const secret = privateKey.export({ type: "pkcs8", format: "der" }).subarray(-32).toString("hex");
-  return Object.assign(Key.import(secret), { sign: (id: Uint8Array) => sign(null, id, privateKey) });
+  return Object.assign(Key.import(secret), {
+    sign: (id: Uint8Array) => sign(null, id, privateKey),
+  });
 }
 
 /** A player with a key and a socket of its own. It watches with the page's code, chases food, and starts again when it is eaten. */
@@ -34,14 +42,21 @@ async function bot(name: string) {
   let own = await arena.spawn(name);
   let [missing, isPlaying] = [0, true];
   const counts = { frames: 0, calls: 0 };
-  const sight = new Sight(arena, ({ blobs }) => {
-    const found = blobs.find(({ player }) => player === own.player);
-    [own, missing] = found ? [found, 0] : [own, missing + 1];
-    counts.frames++;
-    sight.moveTo(own.at);
-  }, (error) => assert.ok(!isPlaying, error));
+  const sight = new Sight(
+    arena,
+    ({ blobs }) => {
+      const found = blobs.find(({ player }) => player === own.player);
+      [own, missing] = found ? [found, 0] : [own, missing + 1];
+      counts.frames++;
+      sight.moveTo(own.at);
+    },
+    (error) => assert.ok(!isPlaying, error),
+  );
   sight.moveTo(own.at);
-  arena.ranking().watch(() => {}, (error) => assert.ok(!isPlaying, error));
+  arena.ranking().watch(
+    () => {},
+    (error) => assert.ok(!isPlaying, error),
+  );
 
   async function act() {
     const distance = ([x, y]: Point) => Math.hypot(x - own.at[0], y - own.at[1]);
@@ -56,10 +71,13 @@ async function bot(name: string) {
   return { counts, stop: () => ((isPlaying = false), playing.then(() => connection.close())) };
 }
 
-const bots = (count: number) => Promise.all(Array.from({ length: count }, (_, at) => bot(`bot ${at + 1}`)));
+const bots = (count: number) =>
+  Promise.all(Array.from({ length: count }, (_, at) => bot(`bot ${at + 1}`)));
 
 async function foodCount() {
-  const cells = await Promise.all(Array.from({ length: 25 }, (_, at) => spectator.food([at % 5, Math.floor(at / 5)])));
+  const cells = await Promise.all(
+    Array.from({ length: 25 }, (_, at) => spectator.food([at % 5, Math.floor(at / 5)])),
+  );
   return cells.flat().length;
 }
 
@@ -73,8 +91,13 @@ test(`the arena ticks for ${PLAYERS} players beside payments, and stops when the
   const [ticks, seconds] = [(await tick()) - first, (performance.now() - began) / 1000];
   const rates = (of: "frames" | "calls") => players.map(({ counts }) => counts[of] / seconds);
   const [frames, calls, food] = [rates("frames"), rates("calls"), await foodCount()];
-  assert.ok(Math.min(...frames) > 0 && Math.abs(food - 600) < 20, `${food} food, frames a second: ${frames}`);
-  await until("a player to grow", async () => (await spectator.ranking()).some(({ mass }) => mass > 20));
+  assert.ok(
+    Math.min(...frames) > 0 && Math.abs(food - 600) < 20,
+    `${food} food, frames a second: ${frames}`,
+  );
+  await until("a player to grow", async () =>
+    (await spectator.ranking()).some(({ mass }) => mass > 20),
+  );
 
   await Promise.all(players.map(({ stop }) => stop()));
   await until("an empty arena", async () => (await spectator.ranking()).length === 0, 30);
@@ -97,26 +120,39 @@ test(`the arena ticks for ${PLAYERS} players beside payments, and stops when the
 
 test("two tabs play", { skip: skipBrowser }, () =>
   tabs(app.page, async (ann, bob) => {
-    for (const [tab, name] of [[ann, "Ann"], [bob, "Bob"]] as const) {
+    for (const [tab, name] of [
+      [ann, "Ann"],
+      [bob, "Bob"],
+    ] as const) {
       await tab.getByLabel("Your name").fill(name);
       await tab.click("text=Play");
     }
     await Promise.all([shows(ann, "leaders", "Bob"), shows(bob, "leaders", "Ann")]);
-    for (const [tab, name] of [[ann, "Ann"], [bob, "Bob"]] as const) {
+    for (const [tab, name] of [
+      [ann, "Ann"],
+      [bob, "Bob"],
+    ] as const) {
       const x = async () => (await spectator.ranking()).find((rank) => rank.name === name)!.at[0];
       const before = await x();
       const direction = before < 1500 ? 1 : -1;
       await tab.mouse.move(640 + 200 * direction, 360);
-      await until(`${name} to follow the pointer`, async () => ((await x()) - before) * direction > 50);
+      await until(
+        `${name} to follow the pointer`,
+        async () => ((await x()) - before) * direction > 50,
+      );
       await tab.mouse.move(640, 360);
     }
     await bob.close();
     await ann.waitForSelector("li:has-text('Bob')", { state: "detached" });
     await checkLayout(ann, "arena");
-  }));
+  }),
+);
 
 test("motion is smooth although a frame is lost", () => {
-  const frame = (tick: number): Frame => ({ tick, blobs: [{ id: 1, player: 1, at: [10 * tick, 0], target: [0, 0], mass: 20, apart: 0 }] });
+  const frame = (tick: number): Frame => ({
+    tick,
+    blobs: [{ id: 1, player: 1, at: [10 * tick, 0], target: [0, 0], mass: 20, apart: 0 }],
+  });
   const playback = new Playback();
   const places = Array.from({ length: 200 }, (_, step) => {
     if (step % 5 === 0 && step !== 100) playback.add(frame(1000 + step / 5));

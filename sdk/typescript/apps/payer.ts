@@ -17,8 +17,16 @@ class Timed extends Connection {
 }
 
 const connection = new Timed(process.argv[2]!);
-const [wallet, payee] = [new Wallet(connection, Key.make(), Journal.inMemory()), Key.make().address("smtdev")];
+const [wallet, payee] = [
+  new Wallet(connection, Key.make(), Journal.inMemory()),
+  Key.make().address("smtdev"),
+];
 await wallet.faucet(1000n);
-for (const end = Date.now() + 1000 * Number(process.argv[3]); Date.now() < end; await sleep(100 + 100 * Math.random())) await wallet.pay(payee, 1n);
+for (
+  const end = Date.now() + 1000 * Number(process.argv[3]);
+  Date.now() < end;
+  await sleep(100 + 100 * Math.random())
+)
+  await wallet.pay(payee, 1n);
 console.log(JSON.stringify(latencies));
 connection.close();

@@ -1,6 +1,6 @@
 // Hooks for React 18 and later. They import nothing of the library but its index, so that its copy stays one file.
 import { useEffect, useMemo, useRef, useState, useSyncExternalStore } from "react";
-import { LiveAnswer, LivePages } from "./index.js";
+import { LiveAnswer, LivePages, } from "./index.js";
 import { queryKey } from "./index.js";
 export { optimistic } from "./index.js";
 const ignore = () => { };
@@ -20,7 +20,11 @@ export function useAnswer(answer, options) {
 /** Like `useAnswer`, but it returns errors. */
 export function useAnswerState(answer, { keepPrevious } = {}) {
     const live = useMemo(() => (answer ? new LiveAnswer(answer) : undefined), [answer && answer.key]);
-    const state = useLive(live, { value: undefined, error: undefined, isLoading: false });
+    const state = useLive(live, {
+        value: undefined,
+        error: undefined,
+        isLoading: false,
+    });
     const previous = useRef(undefined);
     useEffect(() => {
         if (!state.isLoading)
@@ -31,7 +35,12 @@ export function useAnswerState(answer, { keepPrevious } = {}) {
 /** A list that is loaded page by page and kept up to date. It starts anew when the getter or its other arguments change. */
 export function usePages(query, options = {}) {
     const live = useMemo(() => (query ? new LivePages(query, options) : undefined), [query && queryKey(query), options.size, options.livePages]);
-    const { value, ...state } = useLive(live, { value: [], hasMore: false, error: undefined, isLoading: false });
+    const { value, ...state } = useLive(live, {
+        value: [],
+        hasMore: false,
+        error: undefined,
+        isLoading: false,
+    });
     return { ...state, items: value, more: live?.more ?? ignore, focus: live?.focus ?? ignore };
 }
 /** Keeps the user present while the component is mounted, and sends `value` whenever its content changes. */
@@ -45,7 +54,11 @@ export function usePresence(presence, value) {
         const unmounting = new AbortController();
         const [{ signal }, { key }] = [unmounting, presence];
         // StrictMode unmounts at once, which cancels this before anything is signed.
-        const joining = presence.join(value, { signal, timeout: Infinity, status: (error) => signal.aborted || report(error) });
+        const joining = presence.join(value, {
+            signal,
+            timeout: Infinity,
+            status: (error) => signal.aborted || report(error),
+        });
         joining.then((session) => signal.aborted || setState({ key, session }), (error) => signal.aborted || setState({ key, error }));
         return () => {
             unmounting.abort();

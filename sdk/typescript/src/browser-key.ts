@@ -27,14 +27,26 @@ export class BrowserKey implements Signer {
    */
   static async open(name = "default"): Promise<BrowserKey> {
     if (!globalThis.indexedDB || !globalThis.crypto?.subtle) {
-      throw new SmtError("not_available", "a BrowserKey needs a browser, and a page that is served with TLS or from localhost");
+      throw new SmtError(
+        "not_available",
+        "a BrowserKey needs a browser, and a page that is served with TLS or from localhost",
+      );
     }
     try {
-      const fresh = (await crypto.subtle.generateKey("Ed25519", false, ["sign", "verify"])) as CryptoKeyPair;
+      const fresh = (await crypto.subtle.generateKey("Ed25519", false, [
+        "sign",
+        "verify",
+      ])) as CryptoKeyPair;
       const { publicKey, privateKey } = await keepFirst(name, fresh);
-      return new BrowserKey(new Uint8Array(await crypto.subtle.exportKey("raw", publicKey)), privateKey);
+      return new BrowserKey(
+        new Uint8Array(await crypto.subtle.exportKey("raw", publicKey)),
+        privateKey,
+      );
     } catch (error) {
-      throw new SmtError("not_available", `this browser cannot make or store an Ed25519 key: ${error}`);
+      throw new SmtError(
+        "not_available",
+        `this browser cannot make or store an Ed25519 key: ${error}`,
+      );
     }
   }
 

@@ -13,7 +13,16 @@ import { type Connection } from "./connection.js";
 import { distrust } from "./distrust.js";
 import { badReply, SmtError } from "./error.js";
 import { type Address } from "./form.js";
-import { addressBytes, addressOf, addressText, digest, little, publicKeyOf, type Signer, signRecord } from "./key.js";
+import {
+  addressBytes,
+  addressOf,
+  addressText,
+  digest,
+  little,
+  publicKeyOf,
+  type Signer,
+  signRecord,
+} from "./key.js";
 import { type Link } from "./link.js";
 import { type Network } from "./network.js";
 import { bytesField, u64Field } from "./reply.js";
@@ -42,7 +51,9 @@ export interface OpenCall {
 }
 
 /** The end of an open call: its answer in CBOR, or its error. */
-export type FinishedCall = { call: OpenCall; answer: Uint8Array; error?: undefined } | { call: OpenCall; answer?: undefined; error: SmtError };
+export type FinishedCall =
+  | { call: OpenCall; answer: Uint8Array; error?: undefined }
+  | { call: OpenCall; answer?: undefined; error: SmtError };
 
 /** A call before it is signed. */
 export interface Unsigned {
@@ -141,7 +152,11 @@ export class Calls {
 
   /** Notes the ordinal of an answer, or of an error that has one. Returns whether there was an ordinal. */
   saw(object: Address, seen: bigint | SmtError): boolean {
-    if (seen instanceof SmtError) return /^\d{1,19}$/.test(seen.details.ordinal ?? "") && this.saw(object, BigInt(seen.details.ordinal!));
+    if (seen instanceof SmtError)
+      return (
+        /^\d{1,19}$/.test(seen.details.ordinal ?? "") &&
+        this.saw(object, BigInt(seen.details.ordinal!))
+      );
     if (seen > (this.#newest.get(object) ?? 0n)) this.#newest.set(object, seen);
     return true;
   }
@@ -157,7 +172,8 @@ export class Calls {
     }
     const doubted = this.#doubted.get(object);
     return (seen) => {
-      if (this.saw(object, seen) && this.#doubted.get(object) === doubted) this.#doubted.delete(object);
+      if (this.saw(object, seen) && this.#doubted.get(object) === doubted)
+        this.#doubted.delete(object);
     };
   }
 
@@ -174,8 +190,15 @@ export class Calls {
     const { network, call, lane, clock } = await signing;
     try {
       // An expired call is answered with its outcome, so it is worth sending for a little longer.
-      const deadline = options.timeout === undefined ? new Deadline(options, CALL_MS + PATIENCE_MS) : whole;
-      const outcome = await this.#deliver(network, call, deadline, { isInDoubt: false }, unsigned.skipsJournal);
+      const deadline =
+        options.timeout === undefined ? new Deadline(options, CALL_MS + PATIENCE_MS) : whole;
+      const outcome = await this.#deliver(
+        network,
+        call,
+        deadline,
+        { isInDoubt: false },
+        unsigned.skipsJournal,
+      );
       lane.mayBeGuest = outcome.isGuest && network.prices !== undefined;
       return outcome;
     } catch (error) {
@@ -191,7 +214,14 @@ export class Calls {
   /** Signs a call in a lane of its own, for somebody else to submit. Returns it in hex. */
   async signAlone(signer: Signer, unsigned: Unsigned, options: WaitOptions): Promise<string> {
     const [line, deadline] = [{ signed: Promise.resolve() }, new Deadline(options)];
-    const { call } = await this.#sign(signer, { ...unsigned, skipsJournal: true }, line, line.signed, deadline, deadline);
+    const { call } = await this.#sign(
+      signer,
+      { ...unsigned, skipsJournal: true },
+      line,
+      line.signed,
+      deadline,
+      deadline,
+    );
     this.#sending.delete(call.id);
     return call.operation;
   }
@@ -202,11 +232,15 @@ export class Calls {
     const network = await this.#connection.network(options);
     // A call that ends while the journal is read is not open either.
     const sending = new Set(this.#sending);
-    const stored = (await this.#journal.listCalls(network.hash)).map((operation) => hexToBytes(operation));
+    const stored = (await this.#journal.listCalls(network.hash)).map((operation) =>
+      hexToBytes(operation),
+    );
     const expiry = (signed: Uint8Array) => new DataView(signed.buffer).getBigUint64(84, true);
     const seq = (signed: Uint8Array) => new DataView(signed.buffer).getBigUint64(76, true);
     stored.sort((one, other) => Number(expiry(one) - expiry(other) || seq(one) - seq(other)));
-    return stored.map((signed) => openCall(signed, network)).filter(({ id }) => !sending.has(id) && !this.#sending.has(id));
+    return stored
+      .map((signed) => openCall(signed, network))
+      .filter(({ id }) => !sending.has(id) && !this.#sending.has(id));
   }
 
   /** See `Connection.finishCalls`. */
@@ -216,12 +250,16 @@ export class Calls {
     const finish = async (call: OpenCall): Promise<FinishedCall> => {
       const network = await this.#connection.network();
       try {
-        return { call, answer: (await this.#deliver(network, call, deadline, { isInDoubt: true })).answer };
+        return {
+          call,
+          answer: (await this.#deliver(network, call, deadline, { isInDoubt: true })).answer,
+        };
       } catch (thrown) {
         const error = thrown as SmtError;
         this.saw(call.object, error);
         // No endpoint has the history to tell, so the call would stay open for ever.
-        if (error.is("outcome_unknown") && FORGOTTEN.includes(error.details.cause ?? "")) await this.#forget(network, call);
+        if (error.is("outcome_unknown") && FORGOTTEN.includes(error.details.cause ?? ""))
+          await this.#forget(network, call);
         return { call, error };
       }
     };
@@ -229,7 +267,14 @@ export class Calls {
   }
 
   /** Waits for the call's turn, signs it and stores it. `reach` limits the wait for an endpoint, `whole` all waits. */
-  async #sign(signer: Signer, unsigned: Unsigned, line: Line, turn: Promise<void>, reach: Deadline, whole: Deadline) {
+  async #sign(
+    signer: Signer,
+    unsigned: Unsigned,
+    line: Line,
+    turn: Promise<void>,
+    reach: Deadline,
+    whole: Deadline,
+  ) {
     const network = await this.#connection.network(reach);
     const object = addressBytes(unsigned.object, network.address_prefix);
     const shard = shardOf(object, network.level);
@@ -237,7 +282,12 @@ export class Calls {
     const clock = this.#clockOf(shard, unsigned.object);
     const aheadMs = await this.#aheadMs(clock, reach);
     await this.#link.until(turn, whole);
-    const lane = await this.#laneWithRoom(line, aheadMs, network.prices !== undefined && !callerPays, whole);
+    const lane = await this.#laneWithRoom(
+      line,
+      aheadMs,
+      network.prices !== undefined && !callerPays,
+      whole,
+    );
     whole.check();
     const signedAt = Date.now() + aheadMs;
     const record = concatBytes(
@@ -253,10 +303,14 @@ export class Calls {
       little(4, unsigned.arguments.length),
       unsigned.arguments,
     );
-    const call = openCall(await this.#link.until(signRecord(signer, DOMAIN, record), whole), network);
+    const call = openCall(
+      await this.#link.until(signRecord(signer, DOMAIN, record), whole),
+      network,
+    );
     this.#sending.add(call.id);
     try {
-      if (!unsigned.skipsJournal) await this.#journal?.putCall(network.hash, call.id, call.operation);
+      if (!unsigned.skipsJournal)
+        await this.#journal?.putCall(network.hash, call.id, call.operation);
     } catch (error) {
       this.#sending.delete(call.id);
       throw error;
@@ -267,11 +321,23 @@ export class Calls {
     return { network, call, lane, clock };
   }
 
-  async #laneWithRoom(line: Line, aheadMs: number, mayBeGuest: boolean, deadline: Deadline): Promise<Lane> {
+  async #laneWithRoom(
+    line: Line,
+    aheadMs: number,
+    mayBeGuest: boolean,
+    deadline: Deadline,
+  ): Promise<Lane> {
     for (;;) {
       const now = Date.now() + aheadMs;
-      if (line.lane?.underWay === 0 && now > line.lane.signedAt + CALL_MS / 2) line.lane = undefined;
-      const lane = (line.lane ??= { number: crypto.getRandomValues(new Uint8Array(8)), next: 0, underWay: 0, mayBeGuest, signedAt: now });
+      if (line.lane?.underWay === 0 && now > line.lane.signedAt + CALL_MS / 2)
+        line.lane = undefined;
+      const lane = (line.lane ??= {
+        number: crypto.getRandomValues(new Uint8Array(8)),
+        next: 0,
+        underWay: 0,
+        mayBeGuest,
+        signedAt: now,
+      });
       if (lane.underWay < (lane.mayBeGuest ? 1 : UNDER_WAY_MAX)) return lane;
       await this.#link.until(new Promise<void>((wake) => (lane.freed = wake)), deadline);
     }
@@ -279,11 +345,15 @@ export class Calls {
 
   /** Calls expire by the shard's time, so this device's clock may be wrong. The difference changes, because a shard that is ahead runs at half speed. */
   async #aheadMs(clock: Clock, deadline: Deadline): Promise<number> {
-    if (clock.last && Math.abs(Date.now() - clock.last.at) <= CALL_MS / 2) return clock.last.aheadMs;
+    if (clock.last && Math.abs(Date.now() - clock.last.at) <= CALL_MS / 2)
+      return clock.last.aheadMs;
     const aheadMs = await this.#connection.repeat(() => clock.measure().catch(distrust), deadline);
     if (aheadMs > AHEAD_MS_MAX) {
       const advice = "if it is right, use another node or tell the operators";
-      throw new SmtError("wrong_clock", `this device's clock is ${Math.floor(aheadMs / 3_600_000)} hours behind the shard's time; ${advice}`);
+      throw new SmtError(
+        "wrong_clock",
+        `this device's clock is ${Math.floor(aheadMs / 3_600_000)} hours behind the shard's time; ${advice}`,
+      );
     }
     clock.last = { aheadMs, at: Date.now() };
     return aheadMs;
@@ -291,14 +361,22 @@ export class Calls {
 
   /** `object` is any object of that shard. */
   #clockOf(shard: number, object: Address): Clock {
-    const measure = async () => Number(u64Field(await this.#connection.call("smt_getTime", { object }), "time_us") / 1000n) - Date.now();
+    const measure = async () =>
+      Number(u64Field(await this.#connection.call("smt_getTime", { object }), "time_us") / 1000n) -
+      Date.now();
     const clock = this.#clocks.get(shard) ?? { measure: shared(measure) };
     this.#clocks.set(shard, clock);
     return clock;
   }
 
   /** Sends the same bytes until they have an outcome, and then removes them from the journal. Throws only `SmtError`. */
-  async #deliver(network: Network, call: OpenCall, deadline: Deadline, attempts: Attempts, skipsJournal = false): Promise<Outcome> {
+  async #deliver(
+    network: Network,
+    call: OpenCall,
+    deadline: Deadline,
+    attempts: Attempts,
+    skipsJournal = false,
+  ): Promise<Outcome> {
     this.#sending.add(call.id);
     try {
       const outcome = await this.#submit(call, deadline, attempts);
@@ -308,10 +386,18 @@ export class Calls {
       const [last, { isInDoubt, turnedAway }] = [thrown as SmtError, attempts];
       const error = turnedAway && (!isInDoubt || last.is("operation_expired")) ? turnedAway : last;
       // From here on, no error may read as "nothing was sent", even if an endpoint has chosen its word.
-      if (error.retryable || error.is("cancelled", "closed", "unreachable", "wrong_network", ...FORGOTTEN)) {
+      if (
+        error.retryable ||
+        error.is("cancelled", "closed", "unreachable", "wrong_network", ...FORGOTTEN)
+      ) {
         const cause = error.is("timeout") && turnedAway ? turnedAway : error;
         const details = { id: call.id, operation: call.operation, cause: cause.kind };
-        throw new SmtError("outcome_unknown", `the call is signed and may have run, or may still run: ${cause.message}`, false, details);
+        throw new SmtError(
+          "outcome_unknown",
+          `the call is signed and may have run, or may still run: ${cause.message}`,
+          false,
+          details,
+        );
       }
       await this.#forget(network, call);
       throw error;
@@ -320,26 +406,50 @@ export class Calls {
     }
   }
 
-  #submit({ id, object, operation }: OpenCall, deadline: Deadline, attempts: Attempts): Promise<Outcome> {
+  #submit(
+    { id, object, operation }: OpenCall,
+    deadline: Deadline,
+    attempts: Attempts,
+  ): Promise<Outcome> {
     let forgotten = this.#link.endpoints > 1 ? FORGOTTEN_MAX : 0;
     const failed = (error: SmtError, wasInDoubt: boolean) => {
-      if (isTurnedAway(error) || error.is("rate_limited", "unreachable")) attempts.isInDoubt = wasInDoubt;
+      if (isTurnedAway(error) || error.is("rate_limited", "unreachable"))
+        attempts.isInDoubt = wasInDoubt;
       if (isTurnedAway(error)) {
-        const copy = (retryable: boolean) => new SmtError(error.kind, error.message, retryable, error.details, undefined, error.refused);
+        const copy = (retryable: boolean) =>
+          new SmtError(
+            error.kind,
+            error.message,
+            retryable,
+            error.details,
+            undefined,
+            error.refused,
+          );
         // Its caller must not repeat it blindly, because that would sign a second call on an endpoint's word.
         attempts.turnedAway = copy(false);
-        throw copy(wasInDoubt || (error.is("rate_used_up") && !(Number(error.details.retry_after_ms) >= deadline.leftMs)));
+        throw copy(
+          wasInDoubt ||
+            (error.is("rate_used_up") &&
+              !(Number(error.details.retry_after_ms) >= deadline.leftMs)),
+        );
       }
       // At `seq_conflict` ours may still win in other replicas. Others may know what one replica has forgotten.
-      const isOpen = error.is("seq_conflict", "wrong_network") || (error.is(...FORGOTTEN) && forgotten-- > 0);
+      const isOpen =
+        error.is("seq_conflict", "wrong_network") || (error.is(...FORGOTTEN) && forgotten-- > 0);
       throw isOpen ? new SmtError(error.kind, error.message, true, error.details) : error;
     };
     return this.#connection.repeat(async () => {
       const wasInDoubt = attempts.isInDoubt;
       attempts.isInDoubt = true;
-      const reply = await this.#connection.call("smt_submitOperation", { operation }).catch((error) => failed(error, wasInDoubt));
+      const reply = await this.#connection
+        .call("smt_submitOperation", { operation })
+        .catch((error) => failed(error, wasInDoubt));
       if ((reply.id ?? id) !== id) throw badReply("it is about another call");
-      const outcome = { answer: bytesField(reply, "answer"), ordinal: u64Field(reply, "ordinal"), isGuest: reply.guest === true };
+      const outcome = {
+        answer: bytesField(reply, "answer"),
+        ordinal: u64Field(reply, "ordinal"),
+        isGuest: reply.guest === true,
+      };
       this.saw(object, outcome.ordinal);
       return outcome;
     }, deadline);
@@ -352,7 +462,8 @@ export class Calls {
 }
 
 /** Whether the endpoint has not accepted a call because nobody pays for it, or because it has failed a guest's trial. */
-const isTurnedAway = (error: SmtError): boolean => (error.is("no_gas", "rate_used_up") || "tried" in error.details) && !("ordinal" in error.details);
+const isTurnedAway = (error: SmtError): boolean =>
+  (error.is("no_gas", "rate_used_up") || "tried" in error.details) && !("ordinal" in error.details);
 
 /** Reads a signed operation: "Operation" in `docs/reference/formats.md`. */
 function openCall(signed: Uint8Array, { address_prefix }: Network): OpenCall {

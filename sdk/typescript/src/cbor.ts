@@ -10,7 +10,8 @@ export class Float {
 export type Plain = null | boolean | number | bigint | string | Uint8Array | Float | Plain[];
 
 /** Programs take one pattern of "not a number", and computed ones can have others. */
-const float = ({ value }: Float) => new cborg.Token(cborg.Type.float, Number.isNaN(value) ? NaN : value);
+const float = ({ value }: Float) =>
+  new cborg.Token(cborg.Type.float, Number.isNaN(value) ? NaN : value);
 
 export function encode(value: Plain): Uint8Array {
   // In Node cborg returns a `Buffer`, whose `slice` does not copy.
@@ -19,7 +20,9 @@ export function encode(value: Plain): Uint8Array {
 
 /** Throws on anything else than one value. */
 export function decode(bytes: Uint8Array): Plain {
-  return plain(cborg.decode(bytes, { allowIndefinite: false, allowUndefined: false, useMaps: true }));
+  return plain(
+    cborg.decode(bytes, { allowIndefinite: false, allowUndefined: false, useMaps: true }),
+  );
 }
 
 function plain(value: unknown): Plain {

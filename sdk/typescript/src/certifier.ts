@@ -1,6 +1,13 @@
 // Checks a shard's signed headers, and remembers its hand-overs, so that a closed committee is never believed again.
 import { bytesToHex } from "@noble/hashes/utils.js";
-import { HAND_OVERS_MAX, type Header, readHandOver, readHeader, shardWord, type Succession } from "./committee.js";
+import {
+  HAND_OVERS_MAX,
+  type Header,
+  readHandOver,
+  readHeader,
+  shardWord,
+  type Succession,
+} from "./committee.js";
 import type { Endpoints } from "./distrust.js";
 import type { Journal } from "./journal.js";
 import type { Network } from "./network.js";
@@ -37,14 +44,21 @@ export class Certifier {
     const header = whole(reply.header, readHeader);
     await this.recall();
     if (!this.#succession.at(header.epoch).owns(header)) await this.fetch(options);
-    const signatures = reply.signatures.map((signed) => ({ replica: u32Field(signed, "replica"), signature: bytesOf(signed.ed25519, 64) }));
+    const signatures = reply.signatures.map((signed) => ({
+      replica: u32Field(signed, "replica"),
+      signature: bytesOf(signed.ed25519, 64),
+    }));
     this.#succession.certify(header, signatures);
     return header;
   }
 
   /** Learns the hand-overs that the endpoint shows. */
   async fetch(options: WaitOptions = {}): Promise<void> {
-    const { hand_overs: shown } = await this.#connection.call("smt_getHandOvers", { shard: this.#word }, options);
+    const { hand_overs: shown } = await this.#connection.call(
+      "smt_getHandOvers",
+      { shard: this.#word },
+      options,
+    );
     need(shown.length <= HAND_OVERS_MAX, "there are too many hand-overs");
     this.#succession.follow(shown.map((hex: unknown) => whole(hex, readHandOver)));
   }
@@ -55,7 +69,9 @@ export class Certifier {
       const known = this.#succession.handOvers;
       const next = await this.#handOvers.get(`${this.#shard}-${known.length}`);
       if (next === undefined) return;
-      verifying("store", "a hand-over in the journal is damaged", () => this.#succession.follow([...known, whole(next, readHandOver)]));
+      verifying("store", "a hand-over in the journal is damaged", () =>
+        this.#succession.follow([...known, whole(next, readHandOver)]),
+      );
     }
   }
 
@@ -63,7 +79,8 @@ export class Certifier {
   async keep(): Promise<void> {
     for (const [number, { bytes }] of this.#succession.handOvers.entries()) {
       const name = `${this.#shard}-${number}`;
-      if (number >= this.#kept && !(await this.#handOvers.get(name))) await this.#handOvers.add(name, bytesToHex(bytes));
+      if (number >= this.#kept && !(await this.#handOvers.get(name)))
+        await this.#handOvers.add(name, bytesToHex(bytes));
       this.#kept = Math.max(this.#kept, number + 1);
     }
   }

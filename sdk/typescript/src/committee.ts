@@ -14,14 +14,17 @@ export const HAND_OVERS_MAX = 256;
 export const RECORD_BYTES = 192;
 
 /** The index of the shard in which an address lies. */
-export const shardOf = (address: Uint8Array, level: number): number => Number((bytesToNumberBE(address) * 3n ** BigInt(level)) >> 256n);
+export const shardOf = (address: Uint8Array, level: number): number =>
+  Number((bytesToNumberBE(address) * 3n ** BigInt(level)) >> 256n);
 
 /** The name of the shard with this index, such as `0.2`. */
-export const shardWord = (shard: number, level: number): string => (level === 0 ? "root" : [...shard.toString(3).padStart(level, "0")].join("."));
+export const shardWord = (shard: number, level: number): string =>
+  level === 0 ? "root" : [...shard.toString(3).padStart(level, "0")].join(".");
 
 /** Checks a signature as the node does: by ZIP-215, and without keys of small order. Stricter rules would refuse payments that are final. */
 export const isSigned = (signature: Uint8Array, message: Uint8Array, key: Uint8Array): boolean =>
-  ed25519.verify(signature, message, key, { zip215: true }) && !ed25519.Point.fromBytes(key, true).isSmallOrder();
+  ed25519.verify(signature, message, key, { zip215: true }) &&
+  !ed25519.Point.fromBytes(key, true).isSmallOrder();
 
 const hasSigned = memoized(256, (signature, message, key) => isSigned(signature, message, key));
 
@@ -64,14 +67,29 @@ export function readHeader(reader: Reader): Header {
   const [committee, next] = [bytesToNumberBE(reader.take(32)), bytesToNumberBE(reader.take(32))];
   reader.take(2);
   const level = home[4]!;
-  need(reader.take(32).every((byte) => byte === 0) && reader.number(4) === level, "a header is malformed");
+  need(
+    reader.take(32).every((byte) => byte === 0) && reader.number(4) === level,
+    "a header is malformed",
+  );
   reader.take(80 * level + 32);
-  return { digest: digest("smt 2026-11-20 snapshot header", reader.since(start)), home, epoch, timeUs, stateRoot, supply, committee, next };
+  return {
+    digest: digest("smt 2026-11-20 snapshot header", reader.since(start)),
+    home,
+    epoch,
+    timeUs,
+    stateRoot,
+    supply,
+    committee,
+    next,
+  };
 }
 
 /** The signatures that follow a header. */
 export const readSignatures = (reader: Reader): Signed[] =>
-  reader.list(REPLICAS_MAX, () => ({ replica: reader.number(1), signature: reader.take(128).subarray(0, 64) }));
+  reader.list(REPLICAS_MAX, () => ({
+    replica: reader.number(1),
+    signature: reader.take(128).subarray(0, 64),
+  }));
 
 export function readHandOver(reader: Reader): HandOver {
   const start = reader.at;
@@ -94,7 +112,10 @@ export class Committee {
     /** The hand-over that has appointed it, unless the genesis has. */
     readonly appointment?: HandOver,
   ) {
-    this.digest = digest("smt 2026-11-20 committee", concatBytes(home, little(8, since), little(4, members.length), ...members));
+    this.digest = digest(
+      "smt 2026-11-20 committee",
+      concatBytes(home, little(8, since), little(4, members.length), ...members),
+    );
   }
 
   get element(): bigint {
@@ -111,8 +132,14 @@ export class Committee {
     need(signatures.length === this.quorum, "not a quorum has signed");
     signatures.forEach(({ replica, signature }, place) => {
       const record = this.members[replica];
-      need(record && replica > (signatures[place - 1]?.replica ?? -1), "its signers are out of order");
-      need(hasSigned(signature, message(place), record.subarray(0, 32)), `replica ${replica} has not signed`);
+      need(
+        record && replica > (signatures[place - 1]?.replica ?? -1),
+        "its signers are out of order",
+      );
+      need(
+        hasSigned(signature, message(place), record.subarray(0, 32)),
+        `replica ${replica} has not signed`,
+      );
     });
   }
 
@@ -128,10 +155,16 @@ export class Committee {
     this.checkQuorum(signatures, () => header.digest);
     const size = this.members.length;
     need(members.length === size, "a hand-over changes the number of seats");
-    const replaced = members.flatMap((record, seat) => (equalBytes(record, this.members[seat]!) ? [] : [seat]));
+    const replaced = members.flatMap((record, seat) =>
+      equalBytes(record, this.members[seat]!) ? [] : [seat],
+    );
     const isByOthers = size > 3 || signatures.every(({ replica }) => replica !== replaced[0]);
-    need(replaced.length === 1 && isByOthers, "a hand-over does not replace one seat by the others' will");
-    const isUnique = (at: number) => new Set(members.map((record) => bytesToHex(record.subarray(at, at + 32)))).size === size;
+    need(
+      replaced.length === 1 && isByOthers,
+      "a hand-over does not replace one seat by the others' will",
+    );
+    const isUnique = (at: number) =>
+      new Set(members.map((record) => bytesToHex(record.subarray(at, at + 32)))).size === size;
     need(isUnique(0) && isUnique(32), "two seats share a key");
     const next = new Committee(this.home, members, header.epoch + 1n, handOver);
     need(next.element === header.next, "a hand-over has other members than its header names");
@@ -162,7 +195,10 @@ export class Succession {
     let agrees = true;
     for (const handOver of handOvers) {
       const known: Committee | undefined = agrees ? this.#committees[chain.length] : undefined;
-      const next = known && equalBytes(known.appointment!.bytes, handOver.bytes) ? known : chain.at(-1)!.successor(handOver);
+      const next =
+        known && equalBytes(known.appointment!.bytes, handOver.bytes)
+          ? known
+          : chain.at(-1)!.successor(handOver);
       // Leaked keys could sign a second succession. The one that was seen first stays.
       if (known) agrees = equalBytes(known.digest, next.digest);
       else if (agrees) this.#committees.push(next);
@@ -180,7 +216,10 @@ export class Succession {
   certify(header: Header, signatures: Signed[]): void {
     const committee = this.at(header.epoch);
     const closing = this.#committees[this.#committees.indexOf(committee) + 1]?.appointment?.header;
-    need(!closing || equalBytes(closing.digest, header.digest), "it is signed by a committee that has closed since");
+    need(
+      !closing || equalBytes(closing.digest, header.digest),
+      "it is signed by a committee that has closed since",
+    );
     need(committee.owns(header), "it is of another committee");
     committee.checkQuorum(signatures, () => header.digest);
   }

@@ -6,7 +6,13 @@ import { GenesisDownload } from "./download.js";
 import { badReply, notify, SmtError } from "./error.js";
 import { type Address, type Form, t } from "./form.js";
 import { type Gas, readGas } from "./gas.js";
-import { history, type HistoryEntry, incoming, type IncomingOptions, type IncomingPayment } from "./history.js";
+import {
+  history,
+  type HistoryEntry,
+  incoming,
+  type IncomingOptions,
+  type IncomingPayment,
+} from "./history.js";
 import { Journal } from "./journal.js";
 import { addressBytes, hex32, publicKeyOf, type Signer } from "./key.js";
 import { closed, Link } from "./link.js";
@@ -52,7 +58,11 @@ export interface NodeInfo {
   /** Address of the registry of the node's shard. */
   registry: string;
   /** `prices` is absent if payments, storage and calls are free. */
-  limits?: { fuel_per_second: string; bytes_per_second: string; prices?: { fee: string; unit_price: string; units_max: number; unit_bytes: number } };
+  limits?: {
+    fuel_per_second: string;
+    bytes_per_second: string;
+    prices?: { fee: string; unit_price: string; units_max: number; unit_bytes: number };
+  };
   faucet?: { address: string; amount_default: string; amount_max: string };
 }
 
@@ -79,14 +89,24 @@ export class Connection {
   constructor(endpoints: string | string[], options: ConnectionOptions = {}) {
     bindMethods(this);
     const urls = [...new Set([endpoints].flat().map(socketUrl))];
-    if (urls.length === 0) throw new SmtError("invalid_value", "a connection needs at least one endpoint");
-    if (typeof options !== "object") throw new SmtError("invalid_value", "the second argument has the options, such as { genesis }");
+    if (urls.length === 0)
+      throw new SmtError("invalid_value", "a connection needs at least one endpoint");
+    if (typeof options !== "object")
+      throw new SmtError(
+        "invalid_value",
+        "the second argument has the options, such as { genesis }",
+      );
     const Socket = options.WebSocket ?? globalThis.WebSocket;
-    if (!Socket) throw new SmtError("not_available", "this Node has no WebSocket: start it with --experimental-websocket, or pass one in the options");
+    if (!Socket)
+      throw new SmtError(
+        "not_available",
+        "this Node has no WebSocket: start it with --experimental-websocket, or pass one in the options",
+      );
     this.#options = { ...options };
     this.#network = options.network instanceof Network ? options.network : undefined;
     const genesis = this.#network?.hash ?? options.genesis;
-    this.#genesis = genesis === undefined ? undefined : bytesToHex(hex32(genesis, "a genesis hash"));
+    this.#genesis =
+      genesis === undefined ? undefined : bytesToHex(hex32(genesis, "a genesis hash"));
     this.#link = new Link(urls, Socket as typeof WebSocket, this.#genesis, {
       opened: () => {
         this.#subscriptions.opened();
@@ -111,15 +131,30 @@ export class Connection {
   }
 
   /** One attempt at one method of `docs/reference/rpc-methods.md`. It waits for ten seconds at most. The result is the endpoint's word. */
-  async call<T = any>(method: string, params: object = {}, options: WaitOptions & LoginOptions = {}): Promise<T> {
+  async call<T = any>(
+    method: string,
+    params: object = {},
+    options: WaitOptions & LoginOptions = {},
+  ): Promise<T> {
     const deadline = new Deadline(options, Infinity);
     deadline.check();
     let withdraw = () => {};
-    return deadline.race(new Promise<T>((done, failed) => (withdraw = this.#logins.request(method, params, options, done, failed)))).finally(withdraw);
+    return deadline
+      .race(
+        new Promise<T>(
+          (done, failed) =>
+            (withdraw = this.#logins.request(method, params, options, done, failed)),
+        ),
+      )
+      .finally(withdraw);
   }
 
   /** Repeats a method until its answer is definite. For methods that may be repeated: all but the faucet. It fails as `repeat` does. */
-  insist<T = any>(method: string, params: object = {}, options: WaitOptions & LoginOptions = {}): Promise<T> {
+  insist<T = any>(
+    method: string,
+    params: object = {},
+    options: WaitOptions & LoginOptions = {},
+  ): Promise<T> {
     return this.repeat(() => this.call(method, params, { signer: options.signer }), options);
   }
 
@@ -154,11 +189,16 @@ export class Connection {
     if (this.#network) return this.#network;
     let misfits = 0;
     const tryNext = (error: unknown) => {
-      throw error instanceof SmtError && error.is("wrong_network", "no_genesis") && ++misfits < this.endpoints ? badReply(error.message) : error;
+      throw error instanceof SmtError &&
+        error.is("wrong_network", "no_genesis") &&
+        ++misfits < this.endpoints
+        ? badReply(error.message)
+        : error;
     };
     const network = await this.repeat(() => this.#fetchNetwork().catch(tryNext), options);
     if (this.#genesis === undefined && !network.isDevelopment) {
-      const advice = "pass its genesis hash, from a source that you trust: new Connection(endpoints, { genesis })";
+      const advice =
+        "pass its genesis hash, from a source that you trust: new Connection(endpoints, { genesis })";
       throw new SmtError("no_genesis", `this is no development network, so ${advice}`);
     }
     this.#network ??= network;
@@ -171,10 +211,14 @@ export class Connection {
     const ask = (params: object) => this.call("smt_getGenesis", params).catch(distrust);
     const { genesisFile } = this.#options;
     const head = await ask({});
-    const download = (this.#downloads[this.#link.generation % this.endpoints] ??= new GenesisDownload());
+    const download = (this.#downloads[this.#link.generation % this.endpoints] ??=
+      new GenesisDownload());
     const reply = genesisFile ? { ...head, file: genesisFile } : await download.finish(head, ask);
     if (reply.file !== undefined) return verifyGenesis(reply, this.#genesis);
-    throw new SmtError("no_genesis", "the endpoint does not send the genesis file; pass it as the option `genesisFile`");
+    throw new SmtError(
+      "no_genesis",
+      "the endpoint does not send the genesis file; pass it as the option `genesisFile`",
+    );
   });
 
   /** Verifies a receipt (bytes or hex) against the genesis, and returns the payment that it proves. Fails with `bad_receipt`. */
@@ -205,7 +249,12 @@ export class Connection {
    * `failed` gets the error that ends the subscription. It also gets a retryable error for each half minute in which no endpoint has a recent
    * state; the subscription goes on then.
    */
-  subscribe(request: () => object, event: (event: any) => void, failed: (error: SmtError) => void, login: LoginOptions = {}): () => void {
+  subscribe(
+    request: () => object,
+    event: (event: any) => void,
+    failed: (error: SmtError) => void,
+    login: LoginOptions = {},
+  ): () => void {
     return this.follow({ request, event, failed, login });
   }
 
@@ -230,8 +279,20 @@ export class Connection {
   }
 
   /** Like `create`, with the arguments of the program's `init`. If that refuses, no object is made. */
-  createWith<A extends unknown[]>(program: string, signer: Signer, form: Form<A>, values: A, options?: CreateOptions): Promise<Address> {
-    return create(this, program, signer, (prefix) => form.write(values, prefix) as Plain[], options);
+  createWith<A extends unknown[]>(
+    program: string,
+    signer: Signer,
+    form: Form<A>,
+    values: A,
+    options?: CreateOptions,
+  ): Promise<Address> {
+    return create(
+      this,
+      program,
+      signer,
+      (prefix) => form.write(values, prefix) as Plain[],
+      options,
+    );
   }
 
   /** Makes another key, or an object of the same family, the owner of an object. The signer must be its owner now. */
@@ -293,5 +354,8 @@ function socketUrl(endpoint: string): string {
   } catch {
     // Its error would repeat the text, which may be a secret.
   }
-  throw new SmtError("invalid_value", "an endpoint is a URL that begins with ws://, wss://, http:// or https://");
+  throw new SmtError(
+    "invalid_value",
+    "an endpoint is a URL that begins with ws://, wss://, http:// or https://",
+  );
 }

@@ -15,7 +15,8 @@ export interface Endpoints {
 const FINAL = ["closed", "cancelled", "store", "wrong_network"];
 
 /** Whether an error is one of these of the node or this client. */
-export const isKind = (error: unknown, ...kinds: string[]): error is SmtError => error instanceof SmtError && error.is(...kinds);
+export const isKind = (error: unknown, ...kinds: string[]): error is SmtError =>
+  error instanceof SmtError && error.is(...kinds);
 
 /**
  * Throws an attempt's error so that `Connection.repeat` goes on. An endpoint whose proof is false is left at once. One that refuses, even
@@ -23,6 +24,12 @@ export const isKind = (error: unknown, ...kinds: string[]): error is SmtError =>
  */
 export function distrust(error: unknown): never {
   if (!(error instanceof SmtError)) throw error;
-  if (isOfEndpoint(error)) throw new SmtError("unproven", `the endpoint says ${error.kind}: ${error.message}`, true, error.details);
+  if (isOfEndpoint(error))
+    throw new SmtError(
+      "unproven",
+      `the endpoint says ${error.kind}: ${error.message}`,
+      true,
+      error.details,
+    );
   throw error.retryable || error.is(...FINAL) ? error : badReply(error.message);
 }

@@ -14,16 +14,24 @@ export class GenesisDownload {
   #parts: Uint8Array[] = [];
 
   /** A reply of `smt_getGenesis` with its unverified file. `ask` calls that method. */
-  async finish(reply: GenesisReply, ask: (params: { offset: number }) => Promise<GenesisReply>): Promise<GenesisReply> {
+  async finish(
+    reply: GenesisReply,
+    ask: (params: { offset: number }) => Promise<GenesisReply>,
+  ): Promise<GenesisReply> {
     const length = reply.file_bytes;
-    if (reply.file !== undefined || typeof length !== "number" || length > FILE_BYTES_MAX) return reply;
+    if (reply.file !== undefined || typeof length !== "number" || length > FILE_BYTES_MAX)
+      return reply;
     const name = JSON.stringify([reply.hash, length]);
     if (name !== this.#name) [this.#name, this.#parts] = [name, []];
     const parts = this.#parts;
     for (let offset = parts.length * PART_BYTES; offset < length; offset += PART_BYTES) {
       const { part } = await ask({ offset });
       const read = () => bytesOf(part, Math.min(PART_BYTES, length - offset));
-      parts[offset / PART_BYTES] = verifying("wrong_network", "the endpoint's genesis is incomplete", read);
+      parts[offset / PART_BYTES] = verifying(
+        "wrong_network",
+        "the endpoint's genesis is incomplete",
+        read,
+      );
     }
     this.#parts = [];
     return { ...reply, file: concatBytes(...parts) };

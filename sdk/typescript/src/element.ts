@@ -12,7 +12,13 @@ export function poseidon(inputs: bigint[]): bigint {
   let permute = permutations.get(inputs.length);
   if (!permute) {
     const roundsPartial = PARTIAL_ROUNDS[inputs.length - 1]!;
-    const shape = { Fp: babyjubjub.Point.Fp, t: inputs.length + 1, roundsFull: 8, roundsPartial, sboxPower: 5 };
+    const shape = {
+      Fp: babyjubjub.Point.Fp,
+      t: inputs.length + 1,
+      roundsFull: 8,
+      roundsPartial,
+      sboxPower: 5,
+    };
     permute = permutation({ ...shape, ...grainGenConstants(shape) });
     permutations.set(inputs.length, permute);
   }
@@ -20,7 +26,10 @@ export function poseidon(inputs: bigint[]): bigint {
 }
 
 /** A digest as two elements. */
-export const halves = (digest: Uint8Array): bigint[] => [bytesToNumberBE(digest.subarray(0, 16)), bytesToNumberBE(digest.subarray(16))];
+export const halves = (digest: Uint8Array): bigint[] => [
+  bytesToNumberBE(digest.subarray(0, 16)),
+  bytesToNumberBE(digest.subarray(16)),
+];
 
 /** x and y of a packed BabyJubJub key. Its top bit says whether x is in the upper half, where the library expects x's parity. */
 function unpack(key: Uint8Array): bigint[] {
@@ -32,8 +41,12 @@ function unpack(key: Uint8Array): bigint[] {
 
 /** The element of the committee with this digest and these records of replicas. Throws if a key is no point. */
 export function element(digest: Uint8Array, records: Uint8Array[]): bigint {
-  const inputs = [...halves(digest), ...records.flatMap((record) => unpack(record.subarray(32, 64)))];
+  const inputs = [
+    ...halves(digest),
+    ...records.flatMap((record) => unpack(record.subarray(32, 64))),
+  ];
   let hash = BigInt(inputs.length);
-  for (let at = 0; at < inputs.length; at += 11) hash = poseidon([hash, ...inputs.slice(at, at + 11)]);
+  for (let at = 0; at < inputs.length; at += 11)
+    hash = poseidon([hash, ...inputs.slice(at, at + 11)]);
   return hash;
 }

@@ -34,12 +34,31 @@ export class SmtError extends Error {
   /** Reads the `error` of a reply. A malformed one gives `bad_reply`. @internal */
   static from(error: any): SmtError {
     const { kind, retryable, details: given, stage } = error?.data ?? {};
-    if (typeof kind !== "string" || typeof error.message !== "string") return badReply("its error has no kind or no message");
+    if (typeof kind !== "string" || typeof error.message !== "string")
+      return badReply("its error has no kind or no message");
     const cut = (text: string) => text.slice(0, TEXT_MAX);
-    const texts = Object.entries(given ?? {}).filter((entry): entry is [string, string] => typeof entry[1] === "string");
-    const details = Object.fromEntries(texts.slice(0, DETAILS_MAX).map(([name, text]) => [cut(name), cut(text)]));
-    if (kind === "refused") return new SmtError(details.refusal ?? kind, cut(error.message), false, details, undefined, true);
-    const said = new SmtError(cut(kind), cut(error.message), retryable === true, details, typeof stage === "string" ? cut(stage) : undefined);
+    const texts = Object.entries(given ?? {}).filter(
+      (entry): entry is [string, string] => typeof entry[1] === "string",
+    );
+    const details = Object.fromEntries(
+      texts.slice(0, DETAILS_MAX).map(([name, text]) => [cut(name), cut(text)]),
+    );
+    if (kind === "refused")
+      return new SmtError(
+        details.refusal ?? kind,
+        cut(error.message),
+        false,
+        details,
+        undefined,
+        true,
+      );
+    const said = new SmtError(
+      cut(kind),
+      cut(error.message),
+      retryable === true,
+      details,
+      typeof stage === "string" ? cut(stage) : undefined,
+    );
     ofEndpoints.add(said);
     return said;
   }
@@ -49,10 +68,14 @@ export class SmtError extends Error {
 export const isOfEndpoint = (error: SmtError): boolean => error.refused || ofEndpoints.has(error);
 
 /** The endpoint has sent something that no honest node sends. `Connection.repeat` then tries the next one. */
-export const badReply = (why: string): SmtError => new SmtError("bad_reply", `the endpoint's reply is invalid: ${why}`, true);
+export const badReply = (why: string): SmtError =>
+  new SmtError("bad_reply", `the endpoint's reply is invalid: ${why}`, true);
 
 /** What a signer throws must not pass for a fault of the endpoint, or the user would be asked again and again. */
-export const signerError = (error: unknown): SmtError => (error instanceof SmtError ? error : new SmtError("signer_failed", `the signer has failed: ${error}`));
+export const signerError = (error: unknown): SmtError =>
+  error instanceof SmtError
+    ? error
+    : new SmtError("signer_failed", `the signer has failed: ${error}`);
 
 /** Calls a function of the user. What it throws is reported as uncaught, but does not interrupt the library's own work. */
 export function notify<T>(listener: ((value: T) => void) | undefined, value: T): void {

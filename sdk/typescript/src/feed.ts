@@ -21,7 +21,11 @@ export class Feed<T> {
   /** Ends the second subscription. */
   #endProbe: (() => void) | undefined;
 
-  constructor(answer: Answer<T>, show: (value: T, ordinal: bigint) => void, failed: (error: SmtError) => void) {
+  constructor(
+    answer: Answer<T>,
+    show: (value: T, ordinal: bigint) => void,
+    failed: (error: SmtError) => void,
+  ) {
     this.#answer = answer;
     this.#show = show;
     const interrupted = (error: SmtError) => {
@@ -29,15 +33,21 @@ export class Feed<T> {
       failed(error);
     };
     const confirmed = (ordinal: bigint) => {
-      if (this.#last && this.#last.ordinal < this.#wanted && this.#last.ordinal < ordinal) this.#receive(this.#last.value, ordinal);
+      if (this.#last && this.#last.ordinal < this.#wanted && this.#last.ordinal < ordinal)
+        this.#receive(this.#last.value, ordinal);
     };
-    this.#unsubscribe = answer.versions((value, ordinal) => this.#receive(value, ordinal), interrupted, confirmed);
+    this.#unsubscribe = answer.versions(
+      (value, ordinal) => this.#receive(value, ordinal),
+      interrupted,
+      confirmed,
+    );
   }
 
   /** Makes sure that an answer comes which includes an ordinal that the connection has seen. */
   catchUp(ordinal: bigint): void {
     if (ordinal > this.#wanted) this.#wanted = ordinal;
-    if (this.#last && this.#last.ordinal < this.#wanted && !this.#endProbe) this.#timer ??= setTimeout(() => this.#probe(), GRACE_MS);
+    if (this.#last && this.#last.ordinal < this.#wanted && !this.#endProbe)
+      this.#timer ??= setTimeout(() => this.#probe(), GRACE_MS);
     else this.#timer = void clearTimeout(this.#timer);
   }
 

@@ -28,14 +28,19 @@ function need<T>(value: unknown, fits: boolean, what: string): T {
 }
 
 const array = (value: unknown, length?: number) =>
-  need<any[]>(value, Array.isArray(value) && (length ?? value.length) === value.length, length === undefined ? "a list" : `a list of ${length}`);
+  need<any[]>(
+    value,
+    Array.isArray(value) && (length ?? value.length) === value.length,
+    length === undefined ? "a list" : `a list of ${length}`,
+  );
 
 /** Says where in a value the error is. */
 function within<T>(name: string | number, run: () => T): T {
   try {
     return run();
   } catch (error) {
-    if (error instanceof SmtError) error.message = `${typeof name === "number" ? `item ${name}` : name}: ${error.message}`;
+    if (error instanceof SmtError)
+      error.message = `${typeof name === "number" ? `item ${name}` : name}: ${error.message}`;
     throw error;
   }
 }
@@ -47,13 +52,26 @@ const same = <T extends Plain>(type: string, what: string): Form<T> => {
 
 const number = (min: number, max: number): Form<number> => {
   const check = (value: unknown) =>
-    need<number>(value, Number.isInteger(value) && min <= Number(value) && Number(value) <= max, `a whole number from ${min} to ${max}`);
+    need<number>(
+      value,
+      Number.isInteger(value) && min <= Number(value) && Number(value) <= max,
+      `a whole number from ${min} to ${max}`,
+    );
   return { write: check, read: check };
 };
 
 const bigint = (min: bigint, max: bigint): Form<bigint> => {
-  const check = (value: unknown) => need<bigint>(value, typeof value === "bigint" && min <= value && value <= max, `a bigint from ${min} to ${max}`);
-  return { write: check, read: (plain) => check(typeof plain === "number" && Number.isInteger(plain) ? BigInt(plain) : plain) };
+  const check = (value: unknown) =>
+    need<bigint>(
+      value,
+      typeof value === "bigint" && min <= value && value <= max,
+      `a bigint from ${min} to ${max}`,
+    );
+  return {
+    write: check,
+    read: (plain) =>
+      check(typeof plain === "number" && Number.isInteger(plain) ? BigInt(plain) : plain),
+  };
 };
 
 /** An integer of 128 bits. Beyond CBOR's integers it is a string of 16 bytes, big-endian. */
@@ -61,35 +79,73 @@ const wide = (min: bigint): Form<bigint> => {
   const { write, read } = bigint(min, min + 2n ** 128n - 1n);
   const wrap = min < 0n ? BigInt.asIntN : BigInt.asUintN;
   return {
-    write: (value, prefix) => (write(value, prefix) === BigInt.asIntN(65, value) ? value : numberToBytesBE(BigInt.asUintN(128, value), 16)),
-    read: (plain, prefix) => (plain instanceof Uint8Array && plain.length === 16 ? wrap(128, bytesToNumberBE(plain)) : read(plain, prefix)),
+    write: (value, prefix) =>
+      write(value, prefix) === BigInt.asIntN(65, value)
+        ? value
+        : numberToBytesBE(BigInt.asUintN(128, value), 16),
+    read: (plain, prefix) =>
+      plain instanceof Uint8Array && plain.length === 16
+        ? wrap(128, bytesToNumberBE(plain))
+        : read(plain, prefix),
   };
 };
 
 const float = (round: (value: number) => number, what: string): Form<number> => ({
-  write: (value) => new Float(round(need(value, typeof value === "number" && Number.isFinite(round(value)) === Number.isFinite(value), what))),
+  write: (value) =>
+    new Float(
+      round(
+        need(
+          value,
+          typeof value === "number" && Number.isFinite(round(value)) === Number.isFinite(value),
+          what,
+        ),
+      ),
+    ),
   read: (plain) => need(plain, typeof plain === "number", "a number"),
 });
 
-const character = (value: unknown) => need<string>(value, typeof value === "string" && /^\P{Cs}$/u.test(value), "one character");
+const character = (value: unknown) =>
+  need<string>(value, typeof value === "string" && /^\P{Cs}$/u.test(value), "one character");
 
 function bytesOf(value: unknown): Uint8Array {
-  if (Array.isArray(value)) return Uint8Array.from(value, (byte, place) => within(place, () => t.u8.read(byte, "")));
+  if (Array.isArray(value))
+    return Uint8Array.from(value, (byte, place) => within(place, () => t.u8.read(byte, "")));
   if (typeof value !== "string") return need(value, value instanceof Uint8Array, "a Uint8Array");
-  return hexToBytes(need(value, value.length % 2 === 0 && !/[^0-9a-f]/i.test(value), "a Uint8Array, or two hex digits for each byte,"));
+  return hexToBytes(
+    need(
+      value,
+      value.length % 2 === 0 && !/[^0-9a-f]/i.test(value),
+      "a Uint8Array, or two hex digits for each byte,",
+    ),
+  );
 }
 
 const byteArray = (length?: number): Form<Uint8Array> => {
-  const check = (bytes: Uint8Array) => need<Uint8Array>(bytes, (length ?? bytes.length) === bytes.length, `a string of ${length} bytes`);
+  const check = (bytes: Uint8Array) =>
+    need<Uint8Array>(
+      bytes,
+      (length ?? bytes.length) === bytes.length,
+      `a string of ${length} bytes`,
+    );
   return {
     write: (value) => check(bytesOf(value)),
-    read: (plain) => check(new Uint8Array(need<Uint8Array>(plain, plain instanceof Uint8Array, "a string of bytes"))),
+    read: (plain) =>
+      check(
+        new Uint8Array(need<Uint8Array>(plain, plain instanceof Uint8Array, "a string of bytes")),
+      ),
   };
 };
 
 /** A `Set` or a `Map` as the list of its entries. */
-const collection = <T, C extends Iterable<T>>(kind: new (entries: T[]) => C, entries: Form<T[]>): Form<C> => ({
-  write: (value, prefix) => entries.write([...need<C>(value, value instanceof kind || Array.isArray(value), `a ${kind.name}`)], prefix),
+const collection = <T, C extends Iterable<T>>(
+  kind: new (entries: T[]) => C,
+  entries: Form<T[]>,
+): Form<C> => ({
+  write: (value, prefix) =>
+    entries.write(
+      [...need<C>(value, value instanceof kind || Array.isArray(value), `a ${kind.name}`)],
+      prefix,
+    ),
   read: (plain, prefix) => new kind(entries.read(plain, prefix)),
 });
 
@@ -101,7 +157,8 @@ function payload(fields: Fields): Form<any> {
   if (!Array.isArray(fields)) return t.record(fields);
   const tuple = t.tuple(...fields);
   return {
-    write: (value, prefix) => tuple.write(fields.length > 1 ? value : fields.map(() => value), prefix),
+    write: (value, prefix) =>
+      tuple.write(fields.length > 1 ? value : fields.map(() => value), prefix),
     read: (plain, prefix) => {
       const values = fields.map((form, place) => form.read(array(plain)[place] ?? null, prefix));
       return fields.length > 1 ? values : values[0];
@@ -138,22 +195,37 @@ export const t = {
   byteArray,
   unit: { write: () => null, read: () => undefined } as Form<void>,
   address: {
-    write: (value, prefix) => addressBytes(need(value, typeof value === "string", "an address"), prefix),
-    read: (plain, prefix) => addressText(need(plain, plain instanceof Uint8Array && plain.length === 32, "an address"), prefix),
+    write: (value, prefix) =>
+      addressBytes(need(value, typeof value === "string", "an address"), prefix),
+    read: (plain, prefix) =>
+      addressText(
+        need(plain, plain instanceof Uint8Array && plain.length === 32, "an address"),
+        prefix,
+      ),
   } as Form<Address>,
   option: <T>(of: Form<T>): Form<T | null> => ({
     write: (value, prefix) => (value === null ? null : of.write(value, prefix)),
     read: (plain, prefix) => (plain === null ? null : of.read(plain, prefix)),
   }),
   list: <T>(of: Form<T>, length?: number): Form<T[]> => ({
-    write: (values, prefix) => Array.from(array(values, length), (value, place) => within(place, () => of.write(value, prefix))),
+    write: (values, prefix) =>
+      Array.from(array(values, length), (value, place) =>
+        within(place, () => of.write(value, prefix)),
+      ),
     read: (plain, prefix) => array(plain, length).map((value) => of.read(value, prefix)),
   }),
   set: <T>(of: Form<T>): Form<Set<T>> => collection(Set<T>, t.list(of)),
-  map: <K, V>(key: Form<K>, of: Form<V>): Form<Map<K, V>> => collection(Map<K, V>, t.list(t.tuple<[K, V]>(key, of))),
+  map: <K, V>(key: Form<K>, of: Form<V>): Form<Map<K, V>> =>
+    collection(Map<K, V>, t.list(t.tuple<[K, V]>(key, of))),
   tuple: <T extends unknown[]>(...of: { [K in keyof T]: Form<T[K]> }): Form<T> => ({
-    write: (values, prefix) => (array(values, of.length), of.map((form, place) => within(place, () => form.write(values[place], prefix)))),
-    read: (plain, prefix) => (array(plain, of.length), of.map((form, place) => form.read((plain as Plain[])[place]!, prefix)) as T),
+    write: (values, prefix) => (
+      array(values, of.length),
+      of.map((form, place) => within(place, () => form.write(values[place], prefix)))
+    ),
+    read: (plain, prefix) => (
+      array(plain, of.length),
+      of.map((form, place) => form.read((plain as Plain[])[place]!, prefix)) as T
+    ),
   }),
   /** The array of its fields. Those that an older writer did not have are read as null; those of a newer one are passed over. */
   record: <T extends object>(of: { [K in keyof T]: Form<T[K]> }): Form<T> => {
@@ -166,22 +238,35 @@ export const t = {
       read: (plain, prefix) => {
         // Filling a copy that has all keys is much faster than `Object.fromEntries`.
         const record: Record<string, unknown> = { ...of };
-        fields.forEach(([name, form], place) => (record[name] = within(name, () => form.read(array(plain)[place] ?? null, prefix))));
+        fields.forEach(
+          ([name, form], place) =>
+            (record[name] = within(name, () => form.read(array(plain)[place] ?? null, prefix))),
+        );
         return record as T;
       },
     };
   },
   /** An enum without fields: one of several words, by its place. A variant of a newer writer is read as "unknown". */
   choice: <T extends string>(...cases: T[]): Form<T | "unknown"> => ({
-    write: (value) => cases.indexOf(need(value, cases.includes(value as T), `one of ${cases.join(", ")}`)),
+    write: (value) =>
+      cases.indexOf(need(value, cases.includes(value as T), `one of ${cases.join(", ")}`)),
     read: (plain) => cases[variantOf(plain)[0]] ?? "unknown",
   }),
   /** An enum with fields, as `{ tag, value }`. A variant of a newer writer is read as `{ tag: "unknown" }`. */
-  variants: <T extends { tag: string; value?: unknown }>(...cases: [T["tag"], Fields][]): Form<T> => {
-    const [tags, payloads] = [t.choice(...cases.map(([tag]) => tag)), cases.map(([, fields]) => payload(fields))];
+  variants: <T extends { tag: string; value?: unknown }>(
+    ...cases: [T["tag"], Fields][]
+  ): Form<T> => {
+    const [tags, payloads] = [
+      t.choice(...cases.map(([tag]) => tag)),
+      cases.map(([, fields]) => payload(fields)),
+    ];
     return {
       write: (variant, prefix) => {
-        const { tag, value } = need<T>(variant, Object(variant) === variant, "an object with a tag");
+        const { tag, value } = need<T>(
+          variant,
+          Object(variant) === variant,
+          "an object with a tag",
+        );
         const place = within("tag", () => tags.write(tag, prefix)) as number;
         const fields = within(tag, () => payloads[place]!.write(value, prefix)) as Plain[];
         return fields.length > 0 ? [place, ...fields] : place;
@@ -199,7 +284,15 @@ type Named = { name: string; type: Type };
 
 /** A type as a program's description has it. */
 export type Type =
-  | "unit" | "bool" | `${"u" | "i"}${8 | 16 | 32 | 64 | 128}` | "f32" | "f64" | "char" | "string" | "bytes" | "address"
+  | "unit"
+  | "bool"
+  | `${"u" | "i"}${8 | 16 | 32 | 64 | 128}`
+  | "f32"
+  | "f64"
+  | "char"
+  | "string"
+  | "bytes"
+  | "address"
   | { option: Type }
   | { list: Type }
   | { bytes: number }
@@ -210,8 +303,12 @@ export type Type =
   | { record: string; fields: Named[] }
   | { choice: string; cases: (string | { name: string; fields: Named[] })[] };
 
-const formsOf = (fields: Named[]) => Object.fromEntries(fields.map(({ name, type }) => [name, formOf(type)]));
-const fieldsOf = (fields: Named[]) => (fields.every(({ name }, place) => name === `${place}`) ? Object.values(formsOf(fields)) : formsOf(fields));
+const formsOf = (fields: Named[]) =>
+  Object.fromEntries(fields.map(({ name, type }) => [name, formOf(type)]));
+const fieldsOf = (fields: Named[]) =>
+  fields.every(({ name }, place) => name === `${place}`)
+    ? Object.values(formsOf(fields))
+    : formsOf(fields);
 
 /** The form of a type that is known only when the program runs. */
 export function formOf(type: Type): Form<any> {
@@ -225,12 +322,18 @@ export function formOf(type: Type): Form<any> {
   if ("map" in type) return t.map(formOf(type.key), formOf(type.map));
   if ("record" in type) return t.record(formsOf(type.fields));
   if (type.cases.every((one) => typeof one === "string")) return t.choice(...type.cases);
-  return t.variants(...type.cases.map((one): [string, Fields] => (typeof one === "string" ? [one, []] : [one.name, fieldsOf(one.fields)])));
+  return t.variants(
+    ...type.cases.map((one): [string, Fields] =>
+      typeof one === "string" ? [one, []] : [one.name, fieldsOf(one.fields)],
+    ),
+  );
 }
 
 /** Line feeds, joiners, the Mongolian vowel separator, Arabic and Syriac number signs, and the flags of regions, which are made of tags. */
-const NEEDED = /[\n\u200c\u200d\u180e\u0600-\u0605\u06dd\u070f]|\u{1f3f4}[\u{e0030}-\u{e007a}]{3,7}\u{e007f}/u;
+const NEEDED =
+  /[\n\u200c\u200d\u180e\u0600-\u0605\u06dd\u070f]|\u{1f3f4}[\u{e0030}-\u{e007a}]{3,7}\u{e007f}/u;
 const INVISIBLE = new RegExp(`(${NEEDED.source})|[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]`, "gu");
 
 /** What somebody else has written: without characters that change the order or the look of what follows. Those that texts need stay. */
-export const foreign = (text: string): string => text.replace(INVISIBLE, (_, needed) => needed ?? "\ufffd");
+export const foreign = (text: string): string =>
+  text.replace(INVISIBLE, (_, needed) => needed ?? "\ufffd");

@@ -26,16 +26,26 @@ export interface Cost {
 }
 
 /** What a call would do if it ran now: its cost, and either `answer` or `error`. It is the endpoint's word. */
-export type Simulation<T> = Cost & ({ answer: T; error?: undefined } | { answer?: undefined; error: SmtError });
+export type Simulation<T> = Cost &
+  ({ answer: T; error?: undefined } | { answer?: undefined; error: SmtError });
 
 /** Reads the reply of `smt_getGas`. @internal */
 export function readGas(reply: unknown): Gas {
   const number = (name: string) => u64Field(reply, name);
   const rates = { memberRate: number("member_rate"), guestsRate: number("guests_rate") };
-  return { sponsor: textField(reply, "sponsor"), balance: number("balance"), kept: number("kept"), ...rates };
+  return {
+    sponsor: textField(reply, "sponsor"),
+    balance: number("balance"),
+    kept: number("kept"),
+    ...rates,
+  };
 }
 
 /** Reads the cost in the reply of `smt_simulate`. @internal */
 export function readCost(reply: any): Cost {
-  return { fuel: u64Field(reply, "fuel"), gas: u64Field(reply, "gas"), price: reply.price === undefined ? 0n : u64Field(reply, "price") };
+  return {
+    fuel: u64Field(reply, "fuel"),
+    gas: u64Field(reply, "gas"),
+    price: reply.price === undefined ? 0n : u64Field(reply, "price"),
+  };
 }

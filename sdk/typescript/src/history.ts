@@ -61,7 +61,11 @@ const REFUSALS_MAX = 8;
 const isCursor = (text: unknown): text is string => isHex(text) && text.length <= CURSOR_LENGTH_MAX;
 
 /** See `Connection.history`. @internal */
-export async function* history(connection: Endpoints, address: Address, options?: WaitOptions): AsyncGenerator<HistoryEntry, void> {
+export async function* history(
+  connection: Endpoints,
+  address: Address,
+  options?: WaitOptions,
+): AsyncGenerator<HistoryEntry, void> {
   addressBytes(address);
   let before: string | undefined;
   let oldest: string | undefined;
@@ -71,8 +75,14 @@ export async function* history(connection: Endpoints, address: Address, options?
       const reply = await connection.call("smt_getAccountHistory", { address, before }, deadline);
       try {
         const entries = readEntries(reply, address);
-        need(entries.every(({ cursor }, at) => cursor < (entries[at - 1]?.cursor ?? oldest ?? "g")), "its entries are out of order");
-        need(reply.next === undefined || (isCursor(reply.next) && reply.next !== before), "its next page is malformed");
+        need(
+          entries.every(({ cursor }, at) => cursor < (entries[at - 1]?.cursor ?? oldest ?? "g")),
+          "its entries are out of order",
+        );
+        need(
+          reply.next === undefined || (isCursor(reply.next) && reply.next !== before),
+          "its next page is malformed",
+        );
         return { entries, next: reply.next as string | undefined };
       } catch (error) {
         return distrust(error);
@@ -86,9 +96,14 @@ export async function* history(connection: Endpoints, address: Address, options?
 }
 
 /** See `Connection.incoming`. @internal */
-export async function* incoming(connection: Endpoints, address: Address, options: IncomingOptions = {}): AsyncGenerator<IncomingPayment, void> {
+export async function* incoming(
+  connection: Endpoints,
+  address: Address,
+  options: IncomingOptions = {},
+): AsyncGenerator<IncomingPayment, void> {
   let after = options.after ?? "";
-  if (!isCursor(after)) throw new SmtError("invalid_value", "`after` must be the `cursor` of a payment");
+  if (!isCursor(after))
+    throw new SmtError("invalid_value", "`after` must be the `cursor` of a payment");
   addressBytes(address);
   const network = await connection.network(new Deadline(options, Infinity));
   addressBytes(address, network.address_prefix);
@@ -99,8 +114,15 @@ export async function* incoming(connection: Endpoints, address: Address, options
   let uncertified = 0;
 
   /** The verified payment of an entry, or nothing if no certified cut has it yet. */
-  async function prove({ id, counterparty }: HistoryEntry, deadline: Deadline): Promise<FinalPayment | undefined> {
-    if (!isObject(addressBytes(counterparty))) return readReceipt(bytesOf((await connection.call("smt_getReceipt", { id }, deadline)).receipt), network);
+  async function prove(
+    { id, counterparty }: HistoryEntry,
+    deadline: Deadline,
+  ): Promise<FinalPayment | undefined> {
+    if (!isObject(addressBytes(counterparty)))
+      return readReceipt(
+        bytesOf((await connection.call("smt_getReceipt", { id }, deadline)).receipt),
+        network,
+      );
     try {
       const { receipt } = await connection.call("smt_getHistoryReceipt", { id, address }, deadline);
       return readHistoryReceipt(bytesOf(receipt), network, addressBytes(address));
@@ -116,12 +138,20 @@ export async function* incoming(connection: Endpoints, address: Address, options
       if (!page) {
         const reply = await connection.call("smt_getAccountHistory", { address, after }, deadline);
         const entries = readEntries(reply, address);
-        need(entries.every(({ cursor }, at) => cursor > (entries[at - 1]?.cursor ?? after)), "its entries are out of order");
-        need(isCursor(reply.next) && reply.next >= (entries.at(-1)?.cursor ?? after), "its next page is malformed");
+        need(
+          entries.every(({ cursor }, at) => cursor > (entries[at - 1]?.cursor ?? after)),
+          "its entries are out of order",
+        );
+        need(
+          isCursor(reply.next) && reply.next >= (entries.at(-1)?.cursor ?? after),
+          "its next page is malformed",
+        );
         page = { entries, next: reply.next };
       }
       const { entries, next } = page;
-      const at = entries.findIndex(({ direction, returned, collected }) => direction === "in" && !returned && !collected);
+      const at = entries.findIndex(
+        ({ direction, returned, collected }) => direction === "in" && !returned && !collected,
+      );
       if (at < 0) {
         [after, page] = [next, undefined];
         if (entries.length === 0) return undefined;
@@ -131,7 +161,10 @@ export async function* incoming(connection: Endpoints, address: Address, options
       const paid = await prove(entries[at]!, deadline);
       if (!paid) return undefined;
       need(paid.id === id && paid.payee === payee, "the receipt is of another payment");
-      need(!paid.answer && !paid.refusal && paid.payer !== payee, "the receipt is of a reply or of fees");
+      need(
+        !paid.answer && !paid.refusal && paid.payer !== payee,
+        "the receipt is of a reply or of fees",
+      );
       [after, page, uncertified] = [cursor, { entries: entries.slice(at + 1), next }, 0];
       return { ...paid, cursor };
     }
@@ -141,12 +174,22 @@ export async function* incoming(connection: Endpoints, address: Address, options
     page = undefined;
     refusals = isKind(error, "pruned", "invalid_params") ? refusals + 1 : 0;
     if (refusals < REFUSALS_MAX) return distrust(error);
-    if (!isKind(error, "pruned")) throw new SmtError("invalid_value", "the nodes do not accept `after` as the cursor of a payment");
-    const advice = "use a node that keeps its full history, or begin again without `after` and skip the ids that you know";
-    throw new SmtError("pruned", `the nodes have deleted payments or receipts that this stream has not delivered; ${advice}`, false, error.details);
+    if (!isKind(error, "pruned"))
+      throw new SmtError(
+        "invalid_value",
+        "the nodes do not accept `after` as the cursor of a payment",
+      );
+    const advice =
+      "use a node that keeps its full history, or begin again without `after` and skip the ids that you know";
+    throw new SmtError(
+      "pruned",
+      `the nodes have deleted payments or receipts that this stream has not delivered; ${advice}`,
+      false,
+      error.details,
+    );
   }
 
-  for (let deadline = new Deadline(options, Infinity); ; ) {
+  for (let deadline = new Deadline(options, Infinity); ;) {
     const payment = await connection.repeat(() => advance(deadline).catch(failed), deadline);
     refusals = 0;
     if (payment) {
@@ -162,16 +205,50 @@ export async function* incoming(connection: Endpoints, address: Address, options
 function readEntries({ entries }: { entries: any[] }, address: Address): HistoryEntry[] {
   need(Array.isArray(entries) && entries.length <= PAGE_ENTRIES_MAX, "its entries are malformed");
   return entries.map((entry) => {
-    const { id, direction, counterparty, stage, cursor, returned = false, collected = false } = entry;
+    const {
+      id,
+      direction,
+      counterparty,
+      stage,
+      cursor,
+      returned = false,
+      collected = false,
+    } = entry;
     const memo = bytesOf(entry.memo);
     bytesOf(id, 32);
     addressBytes(counterparty, addressPrefix(address));
     const areFlags = typeof returned === "boolean" && typeof collected === "boolean";
-    const areWords = (direction === "in" || direction === "out") && typeof stage === "string" && /^[a-z_]{1,32}$/.test(stage);
-    need(areFlags && areWords && isCursor(cursor) && memo.length <= CALL_BYTES_MAX, "an entry is malformed");
-    const optional = (name: string) => (entry[name] === undefined ? undefined : u64Field(entry, name));
-    const numbers = { amount: u64Field(entry, "amount"), fee: optional("fee") ?? 0n, seq: u64Field(entry, "seq"), epoch: optional("epoch") };
-    const refused = entry.refusal !== undefined && { refusal: { kind: textField(entry.refusal, "kind"), text: textField(entry.refusal, "text") } };
-    return { id, direction, counterparty, ...numbers, memo, memoText: memoTextOf(memo), stage, returned, ...refused, collected, cursor };
+    const areWords =
+      (direction === "in" || direction === "out") &&
+      typeof stage === "string" &&
+      /^[a-z_]{1,32}$/.test(stage);
+    need(
+      areFlags && areWords && isCursor(cursor) && memo.length <= CALL_BYTES_MAX,
+      "an entry is malformed",
+    );
+    const optional = (name: string) =>
+      entry[name] === undefined ? undefined : u64Field(entry, name);
+    const numbers = {
+      amount: u64Field(entry, "amount"),
+      fee: optional("fee") ?? 0n,
+      seq: u64Field(entry, "seq"),
+      epoch: optional("epoch"),
+    };
+    const refused = entry.refusal !== undefined && {
+      refusal: { kind: textField(entry.refusal, "kind"), text: textField(entry.refusal, "text") },
+    };
+    return {
+      id,
+      direction,
+      counterparty,
+      ...numbers,
+      memo,
+      memoText: memoTextOf(memo),
+      stage,
+      returned,
+      ...refused,
+      collected,
+      cursor,
+    };
   });
 }

@@ -6,7 +6,14 @@ export { SmtError } from "./error.js";
 export { type Address, foreign, type Form, formOf, t, type Type } from "./form.js";
 export { type Cost, type Gas, type Simulation } from "./gas.js";
 export { addressBytes, addressOf, addressPrefix, addressText, Key, type Signer } from "./key.js";
-export { type Answer, type ClientOptions, type ObjectEvent, type ObjectProof, type PayingOptions, SharedObject } from "./object.js";
+export {
+  type Answer,
+  type ClientOptions,
+  type ObjectEvent,
+  type ObjectProof,
+  type PayingOptions,
+  SharedObject,
+} from "./object.js";
 export { type Emitted, type Operation, type Sent } from "./operation.js";
 export { type CreateOptions, programHash } from "./registry.js";
 export { type Stream } from "./stream.js";
@@ -24,5 +31,14 @@ export { type HistoryEntry, type IncomingOptions, type IncomingPayment } from ".
 export { Journal } from "./journal.js";
 export { type Currency, type Network, type Prices, verifyGenesis } from "./network.js";
 export { type FinalPayment, type Refusal } from "./receipt.js";
-export { type BuyOptions, type FinishedPayment, type OpenPayment, type Payment, type PayOptions, type Stage, Wallet, type WalletOptions } from "./wallet.js";
+export {
+  type BuyOptions,
+  type FinishedPayment,
+  type OpenPayment,
+  type Payment,
+  type PayOptions,
+  type Stage,
+  Wallet,
+  type WalletOptions,
+} from "./wallet.js";
 export { type PayManyOptions, type Payout, type PayoutResult } from "./wallet.js";

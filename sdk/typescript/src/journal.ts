@@ -29,13 +29,18 @@ export class Journal {
   static durable(): Journal {
     if (globalThis.indexedDB) return Journal.inBrowser();
     if (hasFolders()) return Journal.inFolder(defaultFolder());
-    throw new SmtError("store", "there is neither IndexedDB nor a file system for the journal; `Journal.inMemory()` does without");
+    throw new SmtError(
+      "store",
+      "there is neither IndexedDB nor a file system for the journal; `Journal.inMemory()` does without",
+    );
   }
 
   /** In Node, in a folder on a local disk. It is made with mode 0700 if it does not exist. */
   static inFolder(folder: string): Journal {
-    if (typeof folder !== "string" || folder === "") throw new SmtError("invalid_value", "a journal needs the path of a folder");
-    if (!hasFolders()) throw new SmtError("store", "a journal in a folder needs Node 20.16 or newer");
+    if (typeof folder !== "string" || folder === "")
+      throw new SmtError("invalid_value", "a journal needs the path of a folder");
+    if (!hasFolders())
+      throw new SmtError("store", "a journal in a folder needs Node 20.16 or newer");
     const root = journalFolder(folder);
     return new Journal(root, (scope) => folderShelf(root, scope));
   }
@@ -83,15 +88,28 @@ function guarded(shelf: Shelf, place: string, scope: string): Shelf {
   /** Only later versions of the journal state their number. */
   const known = async () => {
     const version = isKnown ? undefined : await shelf.get("version");
-    if (version !== undefined) throw new Error(`it has version ${version}, but this library reads 1: upgrade it`);
+    if (version !== undefined)
+      throw new Error(`it has version ${version}, but this library reads 1: upgrade it`);
     isKnown = true;
   };
   return {
-    get: (name) => known().then(() => shelf.get(name)).catch(failed),
-    add: (name, text) => known().then(() => shelf.add(name, text)).catch(failed),
-    addAll: (names, text) => known().then(() => shelf.addAll(names, text)).catch(failed),
+    get: (name) =>
+      known()
+        .then(() => shelf.get(name))
+        .catch(failed),
+    add: (name, text) =>
+      known()
+        .then(() => shelf.add(name, text))
+        .catch(failed),
+    addAll: (names, text) =>
+      known()
+        .then(() => shelf.addAll(names, text))
+        .catch(failed),
     remove: (name) => shelf.remove(name).catch(failed),
-    list: () => known().then(() => shelf.list()).catch(failed),
+    list: () =>
+      known()
+        .then(() => shelf.list())
+        .catch(failed),
     sync: () => shelf.sync().catch(failed),
     async tryLock(name) {
       const lock = `${place} ${scope} ${name}`;

@@ -57,7 +57,12 @@ export class Link {
   /** For what comes next: opening a socket, giving up on one that does not open, or probing a silent one. */
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(urls: string[], Socket: typeof WebSocket, genesis: string | undefined, listener: LinkListener) {
+  constructor(
+    urls: string[],
+    Socket: typeof WebSocket,
+    genesis: string | undefined,
+    listener: LinkListener,
+  ) {
     this.#urls = urls;
     this.#Socket = Socket;
     this.genesis = genesis;
@@ -81,11 +86,18 @@ export class Link {
   /** Throws unless this is still the generation. For what is meant for one socket only. */
   expect(generation: number): void {
     if (this.isClosed) throw closed();
-    if (generation !== this.generation) throw new SmtError("disconnected", "the connection was lost", true);
+    if (generation !== this.generation)
+      throw new SmtError("disconnected", "the connection was lost", true);
   }
 
   /** Sends a request as soon as a socket is open. Returns a function that withdraws it, unless it has been sent. */
-  request(method: string, params: object, done: Request["done"], failed: Request["failed"], login?: string): () => void {
+  request(
+    method: string,
+    params: object,
+    done: Request["done"],
+    failed: Request["failed"],
+    login?: string,
+  ): () => void {
     if (this.isClosed) {
       failed(closed());
       return () => {};
@@ -110,7 +122,11 @@ export class Link {
   unreachable(): SmtError {
     if (this.#foreign.size > 0) return this.#wrongNetwork();
     // The rest of a URL may hold a password.
-    return new SmtError("unreachable", `no node answers at ${this.#urls.map((url) => new URL(url).origin).join(", ")}`, true);
+    return new SmtError(
+      "unreachable",
+      `no node answers at ${this.#urls.map((url) => new URL(url).origin).join(", ")}`,
+      true,
+    );
   }
 
   /** Goes on to the next endpoint because of an error, if there is another and this one has had its chance. */
@@ -147,10 +163,15 @@ export class Link {
     }
     this.#socket = socket;
     socket.binaryType = "arraybuffer";
-    const ifCurrent = (work: (event: any) => void) => (event: unknown) => socket === this.#socket && work(event);
-    const lose = ifCurrent((cause) => this.#lose(cause instanceof SmtError ? cause.message : "the socket has failed"));
+    const ifCurrent = (work: (event: any) => void) => (event: unknown) =>
+      socket === this.#socket && work(event);
+    const lose = ifCurrent((cause) =>
+      this.#lose(cause instanceof SmtError ? cause.message : "the socket has failed"),
+    );
     this.#after(OPEN_MS, () => lose(undefined));
-    socket.onopen = ifCurrent(() => this.#send(this.#enter("smt_nodeInfo", {}, (info) => this.#greeted(info), lose)[1]));
+    socket.onopen = ifCurrent(() =>
+      this.#send(this.#enter("smt_nodeInfo", {}, (info) => this.#greeted(info), lose)[1]),
+    );
     socket.onmessage = ifCurrent(({ data }) => this.#receive(data));
     socket.onerror = socket.onclose = lose;
   }
@@ -163,7 +184,8 @@ export class Link {
 
   /** The hash is only the endpoint's word. It keeps honest nodes of other networks out; signatures rest on the verified genesis file. */
   #greeted({ genesis_hash }: { genesis_hash?: unknown }): void {
-    if (typeof genesis_hash !== "string" || !/^[0-9a-f]{64}$/.test(genesis_hash)) return this.#lose("it names no genesis");
+    if (typeof genesis_hash !== "string" || !/^[0-9a-f]{64}$/.test(genesis_hash))
+      return this.#lose("it names no genesis");
     if (genesis_hash !== (this.genesis ??= genesis_hash)) return this.#leaveForeign();
     this.#foreign.clear();
     this.#openedAt = Date.now();
@@ -183,7 +205,10 @@ export class Link {
   }
 
   #wrongNetwork(): SmtError {
-    return new SmtError("wrong_network", "no endpoint has this connection's genesis; if the network was replaced, make a new connection");
+    return new SmtError(
+      "wrong_network",
+      "no endpoint has this connection's genesis; if the network was replaced, make a new connection",
+    );
   }
 
   /** Gives the socket up, whatever state it is in, and opens the next one. */
@@ -193,21 +218,32 @@ export class Link {
     this.#socket = this.#openedAt = undefined;
     socket.close();
     this.#openNext();
-    this.#fail(new SmtError("disconnected", `the connection was lost before the answer: ${why}`, true), ({ isSent }) => isSent);
+    this.#fail(
+      new SmtError("disconnected", `the connection was lost before the answer: ${why}`, true),
+      ({ isSent }) => isSent,
+    );
     if (wasOpen) this.#listener.lost();
   }
 
   #fail(error: SmtError, isAffected: (request: Request) => boolean): void {
-    for (const [id, request] of [...this.#requests]) if (isAffected(request)) this.#take(id)?.failed(error);
+    for (const [id, request] of [...this.#requests])
+      if (isAffected(request)) this.#take(id)?.failed(error);
   }
 
   /** A peer that has died without a word is noticed by asking it something. */
   #listen(): void {
     const ignore = () => {};
-    if (this.isOpen) this.#after(SILENCE_MS, () => this.request("smt_nodeInfo", {}, ignore, ignore));
+    if (this.isOpen)
+      this.#after(SILENCE_MS, () => this.request("smt_nodeInfo", {}, ignore, ignore));
   }
 
-  #enter(method: string, params: object, done: Request["done"], failed: Request["failed"], login?: string): [number, Request] {
+  #enter(
+    method: string,
+    params: object,
+    done: Request["done"],
+    failed: Request["failed"],
+    login?: string,
+  ): [number, Request] {
     const id = this.#requestsMade++;
     const text = stringify({ jsonrpc: "2.0", id, method, params, login });
     const timer = setTimeout(() => {
@@ -237,8 +273,10 @@ export class Link {
     this.#listen();
     const frame = isObject(data) && readFrame(new Uint8Array(data as ArrayBuffer));
     if (frame) return this.#listener.patched(frame);
-    if (message?.method === "smt_subscription" && isObject(message.params)) return this.#listener.notified(message.params);
-    if (!this.#requests.get(message?.id)?.isSent) return this.#lose("it has sent something that answers no request");
+    if (message?.method === "smt_subscription" && isObject(message.params))
+      return this.#listener.notified(message.params);
+    if (!this.#requests.get(message?.id)?.isSent)
+      return this.#lose("it has sent something that answers no request");
     const { done, failed } = this.#take(message.id)!;
     // The greeting does not count, or an endpoint that fails after it would be retried without a pause.
     if (this.isOpen) this.#failures = 0;
@@ -260,7 +298,9 @@ function stringify(request: object): string {
 
 function parse(data: unknown): any {
   try {
-    return typeof data === "string" && data.length <= MESSAGE_LENGTH_MAX ? JSON.parse(data) : undefined;
+    return typeof data === "string" && data.length <= MESSAGE_LENGTH_MAX
+      ? JSON.parse(data)
+      : undefined;
   } catch {
     return undefined;
   }

@@ -17,7 +17,10 @@ export interface AnswerState<T> {
 const LOADING: AnswerState<never> = { value: undefined, error: undefined, isLoading: true };
 
 /** The answers that have listeners, by key. @internal */
-export const watchedAnswers = new Map<string, { store: Store<AnswerState<any>>; overlay: Overlay<any> }>();
+export const watchedAnswers = new Map<
+  string,
+  { store: Store<AnswerState<any>>; overlay: Overlay<any> }
+>();
 
 /** An answer as the state of a user interface. It is watched while it has listeners, and all answers with the same key share one watch. */
 export class LiveAnswer<T> {
@@ -37,14 +40,20 @@ export class LiveAnswer<T> {
 
   /** Calls `listener` after each change of `state`. Returns what ends that. */
   subscribe(listener: (state: AnswerState<T>) => void): () => void {
-    return (watchedAnswers.get(this.#key)?.store ?? storeOf(this.#answer, this.#key)).subscribe(listener);
+    return (watchedAnswers.get(this.#key)?.store ?? storeOf(this.#answer, this.#key)).subscribe(
+      listener,
+    );
   }
 }
 
 function storeOf<T>(answer: Answer<T>, key: string): Store<AnswerState<T>> {
   const store = new Store<AnswerState<T>>(LOADING, () => {
-    const show = (error: SmtError | undefined) => store.set({ value: overlay.value, error, isLoading: !overlay.hasValue && !error });
-    const overlay: Overlay<T> = new Overlay(() => show(store.state.error), (ordinal) => feed.catchUp(ordinal));
+    const show = (error: SmtError | undefined) =>
+      store.set({ value: overlay.value, error, isLoading: !overlay.hasValue && !error });
+    const overlay: Overlay<T> = new Overlay(
+      () => show(store.state.error),
+      (ordinal) => feed.catchUp(ordinal),
+    );
     const received = (value: T, ordinal: bigint) => {
       overlay.receive({ value, from: ordinal, to: ordinal });
       show(undefined);

@@ -12,7 +12,12 @@ export interface PagesState<T> extends AnswerState<T[]> {
   hasMore: boolean;
 }
 
-const FIRST_PAGE: PagesState<never> = { value: [], hasMore: false, error: undefined, isLoading: true };
+const FIRST_PAGE: PagesState<never> = {
+  value: [],
+  hasMore: false,
+  error: undefined,
+  isLoading: true,
+};
 
 /** The lists that have listeners, each with the key of its query. @internal */
 export const watchedLists = new Map<Overlay<Listing<any>>, string>();
@@ -27,7 +32,10 @@ export class LivePages<T> {
 
   constructor(query: PagedQuery<T>, options: PagesOptions<T> = {}) {
     bindMethods(this);
-    this.#overlay = new Overlay(() => this.#show(), (ordinal) => this.#pager.catchUp(ordinal));
+    this.#overlay = new Overlay(
+      () => this.#show(),
+      (ordinal) => this.#pager.catchUp(ordinal),
+    );
     this.#pager = new Pager(query, options, (version) => {
       if (version) this.#overlay.receive(version);
       this.#show();
@@ -63,7 +71,10 @@ export class LivePages<T> {
   }
 
   #show(): void {
-    const [{ items = FIRST_PAGE.value, hasMore = false, loads = 0 } = {}, { error }] = [this.#overlay.value, this.#pager];
+    const [{ items = FIRST_PAGE.value, hasMore = false, loads = 0 } = {}, { error }] = [
+      this.#overlay.value,
+      this.#pager,
+    ];
     this.#store.set({ value: items, hasMore, error, isLoading: loads < this.#loads && !error });
   }
 

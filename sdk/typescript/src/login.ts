@@ -41,7 +41,13 @@ export class Logins {
   }
 
   /** Like `Link.request`. If the endpoint wants a login or a newer one, it sends the request once more. */
-  request(method: string, params: object, { signer, needsLogin }: LoginOptions, done: (result: any) => void, failed: (error: SmtError) => void): () => void {
+  request(
+    method: string,
+    params: object,
+    { signer, needsLogin }: LoginOptions,
+    done: (result: any) => void,
+    failed: (error: SmtError) => void,
+  ): () => void {
     if (!signer) return this.#link.request(method, params, done, failed);
     const key = bytesToHex(publicKeyOf(signer));
     const send = (login: Login | undefined, refused: (error: SmtError) => void) => {
@@ -53,7 +59,10 @@ export class Logins {
       return this.#link.request(method, params, done, onError, login?.hex);
     };
     const logIn = async () => {
-      const login = this.#current(key) ?? { generation: this.#link.generation, made: this.#sign(signer) };
+      const login = this.#current(key) ?? {
+        generation: this.#link.generation,
+        made: this.#sign(signer),
+      };
       this.#byKey.set(key, login);
       try {
         login.hex = await login.made;
@@ -85,8 +94,11 @@ export class Logins {
     const { hash } = await this.#connection.network();
     const challenge = bytesField(await this.#connection.call("smt_getChallenge"), "challenge");
     this.#link.expect(generation);
-    if (challenge.length !== CHALLENGE_BYTES || !bytesToHex(challenge).startsWith(hash)) throw badReply("it has no challenge for this network");
+    if (challenge.length !== CHALLENGE_BYTES || !bytesToHex(challenge).startsWith(hash))
+      throw badReply("it has no challenge for this network");
     const record = concatBytes(challenge, publicKeyOf(signer), little(4, host.length), host);
-    return bytesToHex(await this.#link.until(signRecord(signer, DOMAIN, record), new Deadline({}, Infinity)));
+    return bytesToHex(
+      await this.#link.until(signRecord(signer, DOMAIN, record), new Deadline({}, Infinity)),
+    );
   }
 }

@@ -2,11 +2,15 @@
  * Remembers the recent results of a pure function of a few short byte strings. The receipts of one batch share their signatures and most of
  * their paths, so these are verified once.
  */
-export function memoized<T>(resultsMax: number, compute: (...parts: Uint8Array[]) => T): (...parts: Uint8Array[]) => T {
+export function memoized<T>(
+  resultsMax: number,
+  compute: (...parts: Uint8Array[]) => T,
+): (...parts: Uint8Array[]) => T {
   const results = new Map<string, T>();
   return (...parts) => {
     let name = "";
-    for (const part of parts) name += String.fromCharCode(part.length) + Reflect.apply(String.fromCharCode, null, part);
+    for (const part of parts)
+      name += String.fromCharCode(part.length) + Reflect.apply(String.fromCharCode, null, part);
     let result = results.get(name);
     if (result !== undefined) return result;
     if (results.size >= resultsMax) results.clear();

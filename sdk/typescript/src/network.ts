@@ -27,7 +27,10 @@ export interface Currency {
 }
 
 function readCurrency(reader: Reader): Currency {
-  const [name, decimals] = [String.fromCharCode(...reader.list(12, () => reader.number(1))), reader.number(1)];
+  const [name, decimals] = [
+    String.fromCharCode(...reader.list(12, () => reader.number(1))),
+    reader.number(1),
+  ];
   need(/^[A-Za-z]+$/.test(name) && decimals <= 18, "its currency is invalid");
   return { name, decimals };
 }
@@ -80,7 +83,10 @@ export class Network {
     const purpose = reader.number(1);
     need(purpose < KINDS.length, "its purpose is unknown");
     if (purpose === 2 || (purpose === 3 && reader.number(1) === 1)) {
-      const [step, join] = [reader.take(VERIFYING_KEY_BYTES), reader.take(reader.number(1) ? VERIFYING_KEY_BYTES : 0)];
+      const [step, join] = [
+        reader.take(VERIFYING_KEY_BYTES),
+        reader.take(reader.number(1) ? VERIFYING_KEY_BYTES : 0),
+      ];
       this.verifyingKey = { bytes: concatBytes(step, join), hash: keyHash };
     }
     this.hasProofs = keyHash.some((byte) => byte !== 0);
@@ -92,8 +98,13 @@ export class Network {
     need(this.level <= LEVEL_MAX, "it has too many shards");
     const shards = 3 ** this.level;
     this.epochMs = reader.number(4);
-    this.#members = reader.list(shards, () => reader.list(REPLICAS_MAX, () => reader.take(RECORD_BYTES)));
-    need(this.#members.length === shards && this.#members.every(({ length }) => length >= 3), "a shard has no committee");
+    this.#members = reader.list(shards, () =>
+      reader.list(REPLICAS_MAX, () => reader.take(RECORD_BYTES)),
+    );
+    need(
+      this.#members.length === shards && this.#members.every(({ length }) => length >= 3),
+      "a shard has no committee",
+    );
     const balances = reader.list(ACCOUNTS_MAX, () => {
       reader.take(32);
       return reader.u64();
@@ -101,7 +112,8 @@ export class Network {
     const skipAddresses = () => reader.list(REPLICAS_MAX * 3 ** LEVEL_MAX, () => reader.take(32));
     skipAddresses();
     reader.take(2 + 8 + 8 + 4);
-    if (reader.number(1) === 1) this.prices = { fee: reader.u64(), unitPrice: reader.u64(), unitsMax: reader.number(4) };
+    if (reader.number(1) === 1)
+      this.prices = { fee: reader.u64(), unitPrice: reader.u64(), unitsMax: reader.number(4) };
     this.fee = this.prices?.fee ?? 0n;
     skipAddresses();
     const nextTag = () => (reader.isAtEnd ? undefined : reader.number(1));
@@ -115,9 +127,12 @@ export class Network {
     const fourth = third === 3 ? nextTag() : third;
     need(fourth === undefined || fourth === 4, "it has more than it should");
     if (fourth === 4) {
-      this.ancestors = reader.list(ANCESTORS_MAX, () => bytesToHex(reader.take(4 + 32).subarray(4)));
+      this.ancestors = reader.list(ANCESTORS_MAX, () =>
+        bytesToHex(reader.take(4 + 32).subarray(4)),
+      );
       // Each shard's start state has the root of its accounts, their sum, the root of its objects, and its log's position.
-      for (const start of reader.list(shards, () => new Reader(reader.take(80).subarray(32)))) balances.push(start.u64());
+      for (const start of reader.list(shards, () => new Reader(reader.take(80).subarray(32))))
+        balances.push(start.u64());
       // The old shards' last headers, the hash of the report, and the origin of the pool follow.
       reader.list(shards, () => reader.take(41));
       reader.take(32);
@@ -127,7 +142,13 @@ export class Network {
 
     const supply = balances.reduce((sum, balance) => sum + balance, 0n);
     const named = halves(digest("smt 2026-11-20 genesis file", file));
-    const hash = poseidon([BigInt(this.network), ...named, bytesToNumberBE(root), supply, bytesToNumberBE(keyHash)]);
+    const hash = poseidon([
+      BigInt(this.network),
+      ...named,
+      bytesToNumberBE(root),
+      supply,
+      bytesToNumberBE(keyHash),
+    ]);
     this.hash = bytesToHex(numberToBytesBE(hash, 32));
   }
 
@@ -170,17 +191,30 @@ export function verifyGenesis(reply: unknown, expected?: string): Network {
   const network = verifying("wrong_network", "the endpoint's genesis cannot be verified", () => {
     const { file, root, verifying_key_hash: keyHash } = reply as Record<string, unknown>;
     need(file !== undefined, "the reply does not contain the genesis file");
-    return new Network(isBytes(file) ? file : bytesOf(file), bytesOf(root, 32), keyHash === undefined ? new Uint8Array(32) : bytesOf(keyHash, 32));
+    return new Network(
+      isBytes(file) ? file : bytesOf(file),
+      bytesOf(root, 32),
+      keyHash === undefined ? new Uint8Array(32) : bytesOf(keyHash, 32),
+    );
   });
   if (expected === undefined || network.hash === expected.toLowerCase()) return network;
-  throw new SmtError("wrong_network", `the endpoint belongs to another network, whose genesis hash is ${network.hash}`);
+  throw new SmtError(
+    "wrong_network",
+    `the endpoint belongs to another network, whose genesis hash is ${network.hash}`,
+  );
 }
 
 /** A shard's built-in objects have the first two candidates that lie in it. The second is the registry. */
 function registryAddress(level: number, shard: number): Uint8Array {
   for (let [number, found] = [0, 0]; ; number++) {
-    const half = digest("smt 2026-12-22 built-in object", concatBytes(little(1, level), little(4, shard), little(4, number))).subarray(0, 16);
-    const address = concatBytes(half, half.map((byte) => ~byte));
+    const half = digest(
+      "smt 2026-12-22 built-in object",
+      concatBytes(little(1, level), little(4, shard), little(4, number)),
+    ).subarray(0, 16);
+    const address = concatBytes(
+      half,
+      half.map((byte) => ~byte),
+    );
     if (shardOf(address, level) === shard && ++found === 2) return address;
   }
 }

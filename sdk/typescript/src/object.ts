@@ -26,7 +26,11 @@ export interface Answer<T> extends Promise<T>, Stream<T> {
   /** The same for the same connection, object, signer, method and arguments. */
   readonly key: string;
   /** Like `watch`, with the ordinal of each answer. `confirmed` gets ordinals at which the last one still holds. @internal */
-  versions(show: (value: T, ordinal: bigint) => void, failed: (error: SmtError) => void, confirmed?: (ordinal: bigint) => void): () => void;
+  versions(
+    show: (value: T, ordinal: bigint) => void,
+    failed: (error: SmtError) => void,
+    confirmed?: (ordinal: bigint) => void,
+  ): () => void;
   /** Waits for a call to succeed, and tells which ordinals of this answer include it. @internal */
   boundsOf(call: Promise<unknown>): Promise<Bounds>;
 }
@@ -93,15 +97,23 @@ export class SharedObject {
   readonly #login: LoginOptions;
 
   /** Without a signer it can only read. With one, it logs in when a getter or a closed network asks who is reading. */
-  constructor(connection: Connection, address: Address, signer?: Signer, { ownGas }: ClientOptions = {}) {
+  constructor(
+    connection: Connection,
+    address: Address,
+    signer?: Signer,
+    { ownGas }: ClientOptions = {},
+  ) {
     bindMethods(this);
     addressBytes(address);
     this.#connection = connection;
     this.#address = address.toLowerCase();
     this.#login = { signer };
     const payer = ownGas ? "caller" : undefined;
-    const key = () => `${connection.number} ${this.#address} ${signer ? bytesToHex(publicKeyOf(signer)) : ""}${payer ?? ""}`;
-    Object.defineProperty(this, PARTS, { value: (): Parts => ({ connection, address: this.#address, signer, payer, key }) });
+    const key = () =>
+      `${connection.number} ${this.#address} ${signer ? bytesToHex(publicKeyOf(signer)) : ""}${payer ?? ""}`;
+    Object.defineProperty(this, PARTS, {
+      value: (): Parts => ({ connection, address: this.#address, signer, payer, key }),
+    });
   }
 
   get objectAddress(): Address {
@@ -115,10 +127,18 @@ export class SharedObject {
    * instead. If it cannot run within two minutes, it fails with `operation_expired`, without effect. By default it waits 30 seconds for an
    * endpoint, and 150 seconds for the outcome. If nobody pays for it, it fails with `no_gas`, or with `rate_used_up` unless waiting helps.
    */
-  change<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Promise<T> {
+  change<A extends unknown[], T>(
+    method: number,
+    form: Form<A>,
+    values: A,
+    returns: Form<T>,
+    options?: WaitOptions,
+  ): Promise<T> {
     const make = async () => {
       const call = { ...this.#encode(method, form, values), payer: partsOf(this).payer };
-      const { answer, ordinal } = await this.#connection.calls().make(signerOf(partsOf(this)), call, options);
+      const { answer, ordinal } = await this.#connection
+        .calls()
+        .make(signerOf(partsOf(this)), call, options);
       succeeded.set(made, { object: this.#address, ordinal });
       return this.#decode(returns, answer);
     };
@@ -130,16 +150,36 @@ export class SharedObject {
    * Calls a payable method. With money the call is a payment of the signer, so it follows the rules of `Wallet.pay`, and its answer or refusal
    * is verified. It is stored in the connection's `Journal`, or else in the default one.
    */
-  changePaying<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options: PayingOptions = {}): Promise<T> {
+  changePaying<A extends unknown[], T>(
+    method: number,
+    form: Form<A>,
+    values: A,
+    returns: Form<T>,
+    options: PayingOptions = {},
+  ): Promise<T> {
     const { pay = 0n, idempotencyKey, idempotencyPeriod, timeout, signal } = options;
-    if (pay === 0n && idempotencyKey === undefined) return this.change(method, form, values, returns, options);
+    if (pay === 0n && idempotencyKey === undefined)
+      return this.change(method, form, values, returns, options);
     const make = async () => {
       const args = this.#encode(method, form, values).arguments;
       if (args.length > SENT_BYTES_MAX) {
-        throw new SmtError("invalid_value", `the arguments have ${args.length} bytes; a call with money has at most ${SENT_BYTES_MAX}`);
+        throw new SmtError(
+          "invalid_value",
+          `the arguments have ${args.length} bytes; a call with money has at most ${SENT_BYTES_MAX}`,
+        );
       }
-      const wallet = new Wallet(this.#connection, signerOf(partsOf(this)), this.#connection.paymentJournal());
-      const { id, answer } = await wallet.pay(this.#address, pay, { memo: callMemo(method, args), idempotencyKey, idempotencyPeriod, timeout, signal });
+      const wallet = new Wallet(
+        this.#connection,
+        signerOf(partsOf(this)),
+        this.#connection.paymentJournal(),
+      );
+      const { id, answer } = await wallet.pay(this.#address, pay, {
+        memo: callMemo(method, args),
+        idempotencyKey,
+        idempotencyPeriod,
+        timeout,
+        signal,
+      });
       return this.#decode(returns, answer!, { id });
     };
     return make();
@@ -152,30 +192,63 @@ export class SharedObject {
     ...values: Parameters<C[K]>
   ): Promise<Simulation<Awaited<ReturnType<C[K]>>>> {
     const refuse = (): never => {
-      throw new SmtError("invalid_value", "`simulate` takes the name of a mutator of the generated client");
+      throw new SmtError(
+        "invalid_value",
+        "`simulate` takes the name of a mutator of the generated client",
+      );
     };
     // The method runs on a stand-in that can do nothing but simulate.
     const { simulateChange } = this as unknown as SharedObject;
-    const standIn = new Proxy({}, { get: (_, verb) => (verb === "change" || verb === "changePaying" ? simulateChange : refuse()) });
+    const standIn = new Proxy(
+      {},
+      {
+        get: (_, verb) =>
+          verb === "change" || verb === "changePaying" ? simulateChange : refuse(),
+      },
+    );
     const method = name in SharedObject.prototype ? undefined : Object.getPrototypeOf(this)[name];
     return typeof method === "function" ? method.apply(standIn, values) : refuse();
   }
 
   /** Tries a call of `change` as the client's signer, which logs in for it. This changes nothing and costs nothing. */
-  async simulateChange<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options: WaitOptions = {}): Promise<Simulation<T>> {
-    if ((options as PayingOptions).pay) throw new SmtError("invalid_value", "a call with money cannot be simulated");
-    const params = { object: this.#address, method, arguments: bytesToHex(this.#encode(method, form, values).arguments) };
+  async simulateChange<A extends unknown[], T>(
+    method: number,
+    form: Form<A>,
+    values: A,
+    returns: Form<T>,
+    options: WaitOptions = {},
+  ): Promise<Simulation<T>> {
+    if ((options as PayingOptions).pay)
+      throw new SmtError("invalid_value", "a call with money cannot be simulated");
+    const params = {
+      object: this.#address,
+      method,
+      arguments: bytesToHex(this.#encode(method, form, values).arguments),
+    };
     const tried = await this.#connection.repeat(async () => {
-      const reply = await this.#connection.call("smt_simulate", params, { ...this.#login, needsLogin: true });
+      const reply = await this.#connection.call("smt_simulate", params, {
+        ...this.#login,
+        needsLogin: true,
+      });
       return { ...readOutcome(reply), ...readCost(reply) };
     }, options);
     return "error" in tried ? tried : { ...tried, answer: this.#decode(returns, tried.answer) };
   }
 
   /** Calls a method that only reads. `options` apply to reading it once. */
-  ask<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Answer<T> {
-    const request = () => ({ method, arguments: bytesToHex(this.#encode(method, form, values).arguments) });
-    const read = async (isConfirmed = false, wait = options) => this.#decode(returns, await this.#read(request(), isConfirmed, wait));
+  ask<A extends unknown[], T>(
+    method: number,
+    form: Form<A>,
+    values: A,
+    returns: Form<T>,
+    options?: WaitOptions,
+  ): Answer<T> {
+    const request = () => ({
+      method,
+      arguments: bytesToHex(this.#encode(method, form, values).arguments),
+    });
+    const read = async (isConfirmed = false, wait = options) =>
+      this.#decode(returns, await this.#read(request(), isConfirmed, wait));
     const { key } = partsOf(this);
     return {
       ...streamOf(() => this.#answers(request(), returns), { newestOnly: true }),
@@ -206,7 +279,10 @@ export class SharedObject {
 
   /** Proves the value under a key of the object's state, or that there is none. The proof is not checked here. */
   async proofOf(key: Uint8Array | string, options?: WaitOptions): Promise<ObjectProof> {
-    const params = { object: this.#address, key: bytesToHex(typeof key === "string" ? utf8ToBytes(key) : key) };
+    const params = {
+      object: this.#address,
+      key: bytesToHex(typeof key === "string" ? utf8ToBytes(key) : key),
+    };
     return this.#connection.repeat(async () => {
       const reply = await this.#connection.call("smt_getObjectProof", params, this.#login);
       for (const name of ["epoch", "header", "proof"]) textField(reply, name);
@@ -229,8 +305,16 @@ export class SharedObject {
       return (show, failed) => {
         const showEvents = ({ events, ordinal, caller }: Operation) => {
           // An object that this one calls can emit events of any name.
-          for (const { bytes } of events.filter((event) => event.name === name && event.object === this.#address)) {
-            this.#deliver(form, bytes, ordinal, (value) => show({ value, ordinal, caller }), failed);
+          for (const { bytes } of events.filter(
+            (event) => event.name === name && event.object === this.#address,
+          )) {
+            this.#deliver(
+              form,
+              bytes,
+              ordinal,
+              (value) => show({ value, ordinal, caller }),
+              failed,
+            );
           }
         };
         return operations(showEvents, failed);
@@ -251,7 +335,11 @@ export class SharedObject {
     return { first: known.ordinal, last: known.ordinal };
   }
 
-  #read(request: object, isConfirmed: boolean, options: WaitOptions | undefined): Promise<Uint8Array> {
+  #read(
+    request: object,
+    isConfirmed: boolean,
+    options: WaitOptions | undefined,
+  ): Promise<Uint8Array> {
     let behind = 0;
     return this.#connection.repeat(() => {
       const isDoubted = behind === BEHIND_MAX;
@@ -265,12 +353,16 @@ export class SharedObject {
 
   async #readOnce(request: object, isConfirmed: boolean): Promise<Uint8Array> {
     const [calls, object] = [this.#connection.calls(), this.#address];
-    const saw = isConfirmed ? calls.doubt(object) : (seen: bigint | SmtError) => calls.saw(object, seen);
+    const saw = isConfirmed
+      ? calls.doubt(object)
+      : (seen: bigint | SmtError) => calls.saw(object, seen);
     const age = isConfirmed ? { read: "confirmed" } : { after: String(calls.newest(object)) };
-    const reply = await this.#connection.call("smt_readObject", { ...request, object, ...age }, this.#login).catch((error) => {
-      saw(error);
-      throw error;
-    });
+    const reply = await this.#connection
+      .call("smt_readObject", { ...request, object, ...age }, this.#login)
+      .catch((error) => {
+        saw(error);
+        throw error;
+      });
     const answer = bytesField(reply, "answer");
     saw(u64Field(reply, "ordinal"));
     return answer;
@@ -299,8 +391,12 @@ export class SharedObject {
       const event = (event: unknown) => {
         const { ordinal, outcome } = check(event);
         calls.saw(address, ordinal);
-        const now = "error" in outcome ? `${outcome.error.kind}: ${outcome.error.message}` : outcome.answer;
-        if (typeof now === "object" && typeof last === "object" ? equalBytes(now, last) : now === last) return;
+        const now =
+          "error" in outcome ? `${outcome.error.kind}: ${outcome.error.message}` : outcome.answer;
+        if (
+          typeof now === "object" && typeof last === "object" ? equalBytes(now, last) : now === last
+        )
+          return;
         last = now;
         if ("error" in outcome) failed(outcome.error);
         else this.#deliver(form, outcome.answer, ordinal, (value) => show(value, ordinal), failed);
@@ -310,7 +406,14 @@ export class SharedObject {
         last = undefined;
         failed(error);
       };
-      return this.#connection.follow({ request: start, event, failed: interrupted, login: this.#login, check, confirmed });
+      return this.#connection.follow({
+        request: start,
+        event,
+        failed: interrupted,
+        login: this.#login,
+        check,
+        confirmed,
+      });
     };
   }
 
@@ -334,7 +437,10 @@ export class SharedObject {
         next = end;
         if (!stopping.signal.aborted) stopping.signal.onabort = follow();
       };
-      this.#end({ signal: stopping.signal, timeout: Infinity }).then(found, (error) => stopping.signal.aborted || failed(error));
+      this.#end({ signal: stopping.signal, timeout: Infinity }).then(
+        found,
+        (error) => stopping.signal.aborted || failed(error),
+      );
       return () => stopping.abort();
     };
   }
@@ -342,7 +448,11 @@ export class SharedObject {
   /** The ordinal that comes next. A lost connection before the first event would otherwise leave a gap. */
   #end(options: WaitOptions): Promise<bigint> {
     const last = { object: this.#address, from: String(2n ** 64n - 1n), limit: 1 };
-    return this.#connection.repeat(async () => u64Field(await this.#connection.call("smt_getOperations", last, this.#login), "next"), options);
+    return this.#connection.repeat(
+      async () =>
+        u64Field(await this.#connection.call("smt_getOperations", last, this.#login), "next"),
+      options,
+    );
   }
 
   #encode<A>(method: number, form: Form<A>, values: A): Unsigned {
@@ -360,7 +470,13 @@ export class SharedObject {
   }
 
   /** Hands a value of a stream to `show`, or to `failed` if it has another type. */
-  #deliver<T>(form: Form<T>, bytes: Uint8Array, ordinal: bigint, show: (value: T) => void, failed: (error: SmtError) => void): void {
+  #deliver<T>(
+    form: Form<T>,
+    bytes: Uint8Array,
+    ordinal: bigint,
+    show: (value: T) => void,
+    failed: (error: SmtError) => void,
+  ): void {
     let value: T;
     try {
       value = this.#decode(form, bytes, { ordinal: String(ordinal) });
@@ -384,7 +500,10 @@ export function signerOf({ signer }: Parts): Signer {
 export function unsigned(object: Address, method: number, values: Plain): Unsigned {
   const args = encode(values);
   if (args.length > ARGUMENT_BYTES_MAX) {
-    throw new SmtError("invalid_value", `the arguments have ${args.length} bytes; at most ${ARGUMENT_BYTES_MAX} are allowed`);
+    throw new SmtError(
+      "invalid_value",
+      `the arguments have ${args.length} bytes; at most ${ARGUMENT_BYTES_MAX} are allowed`,
+    );
   }
   return { object, method, arguments: args, fuel: FUEL_MAX };
 }

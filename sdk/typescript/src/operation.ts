@@ -66,7 +66,8 @@ const ORIGINS = ["signed", "payment", "message", "reply", "call", "schedule"];
 /** Throws `bad_reply` if the record is malformed. */
 export function readOperation(record: any): Operation {
   const [origin, log] = [textField(record, "origin"), listField(record, "log")];
-  if (!ORIGINS.includes(origin) || log.some((line) => typeof line !== "string")) throw badReply("an operation is malformed");
+  if (!ORIGINS.includes(origin) || log.some((line) => typeof line !== "string"))
+    throw badReply("an operation is malformed");
   return {
     id: textField(record, "id"),
     ordinal: u64Field(record, "ordinal"),
@@ -95,7 +96,11 @@ export function readOutcome(record: any): { answer: Uint8Array } | { error: SmtE
 }
 
 function readEmitted(event: unknown): Emitted {
-  const emitted = { object: textField(event, "object"), name: textField(event, "name"), bytes: bytesField(event, "value") };
+  const emitted = {
+    object: textField(event, "object"),
+    name: textField(event, "name"),
+    bytes: bytesField(event, "value"),
+  };
   try {
     return { ...emitted, value: decode(emitted.bytes) };
   } catch {

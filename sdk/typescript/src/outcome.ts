@@ -13,18 +13,33 @@ import type { Deadline } from "./wait.js";
 const WAIT_MS = 8_000;
 
 /** The id of the reply to a payment, both in hex. */
-export const replyId = (id: string): string => bytesToHex(digest("smt 2026-12-22 object payment", hexToBytes(id)));
+export const replyId = (id: string): string =>
+  bytesToHex(digest("smt 2026-12-22 object payment", hexToBytes(id)));
 
 /** Waits for the verified reply to a payment. */
-export function fetchReply(connection: Endpoints, network: Network, payment: FinalPayment, deadline: Deadline): Promise<FinalPayment> {
+export function fetchReply(
+  connection: Endpoints,
+  network: Network,
+  payment: FinalPayment,
+  deadline: Deadline,
+): Promise<FinalPayment> {
   const params = { id: payment.id, object: payment.payee, timeout_ms: WAIT_MS };
   // The reply's other fields repeat what the receipt has, without proof.
-  const attempt = async () => verifyReply(network, payment, (await connection.call("smt_getOutcome", params, deadline)).receipt);
+  const attempt = async () =>
+    verifyReply(
+      network,
+      payment,
+      (await connection.call("smt_getOutcome", params, deadline)).receipt,
+    );
   return connection.repeat(() => attempt().catch(distrust), deadline);
 }
 
 /** Throws unless the receipt (in hex) is that of the object's reply to this payment. */
-export function verifyReply(network: Network, { id, payer, payee }: Pick<FinalPayment, "id" | "payer" | "payee">, receipt: unknown): FinalPayment {
+export function verifyReply(
+  network: Network,
+  { id, payer, payee }: Pick<FinalPayment, "id" | "payer" | "payee">,
+  receipt: unknown,
+): FinalPayment {
   const reply = readHistoryReceipt(bytesOf(receipt), network, addressBytes(payee));
   const isOurs = reply.id === replyId(id) && reply.payer === payee && reply.payee === payer;
   need(isOurs && (reply.answer || reply.refusal), "the outcome is of another payment");
@@ -32,8 +47,18 @@ export function verifyReply(network: Network, { id, payer, payee }: Pick<FinalPa
 }
 
 /** The payment with the object's answer, or the refusal as an error. */
-export function withReply<T extends FinalPayment & { idempotencyKey?: string }>(payment: T, { answer, refusal, receipt }: FinalPayment): T | SmtError {
+export function withReply<T extends FinalPayment & { idempotencyKey?: string }>(
+  payment: T,
+  { answer, refusal, receipt }: FinalPayment,
+): T | SmtError {
   if (!refusal) return { ...payment, stage: "credited", answer, replyReceipt: receipt };
   const { id, idempotencyKey: key } = payment;
-  return new SmtError(refusal.kind, refusal.text || refusal.kind, false, { id, ...(key !== undefined && { idempotency_key: key }) }, undefined, true);
+  return new SmtError(
+    refusal.kind,
+    refusal.text || refusal.kind,
+    false,
+    { id, ...(key !== undefined && { idempotency_key: key }) },
+    undefined,
+    true,
+  );
 }

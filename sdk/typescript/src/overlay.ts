@@ -29,7 +29,8 @@ const WAITING_MAX = 64;
 /** An update ends so long after its call even if no version includes it: the getter may fail, or the ordinal may be false. */
 const LINGER_MS = 30_000;
 
-const includes = <T>({ from }: Version<T>, { last }: Update<T>) => last !== undefined && from >= last;
+const includes = <T>({ from }: Version<T>, { last }: Update<T>) =>
+  last !== undefined && from >= last;
 
 /** @internal */
 export class Overlay<T> {
@@ -58,7 +59,10 @@ export class Overlay<T> {
 
   /** Adds the update of a call that has not been sent yet. `outcome` fails if the call does. */
   add(apply: (value: T) => T, outcome: Promise<Bounds>): void {
-    const update: Update<T> = { apply, first: ((this.#waiting.at(-1) ?? this.#shown)?.to ?? -1n) + 1n };
+    const update: Update<T> = {
+      apply,
+      first: ((this.#waiting.at(-1) ?? this.#shown)?.to ?? -1n) + 1n,
+    };
     const withdraw = () => this.#updates.delete(update) && this.#refresh();
     const succeeded = (bounds: Bounds) => {
       if (!this.#updates.has(update)) return;
@@ -87,7 +91,8 @@ export class Overlay<T> {
 
   /** Returns whether another version is shown. */
   #advance(): boolean {
-    const isDecided = (version: Version<T>) => [...this.#updates].every((update) => version.to < update.first || includes(version, update));
+    const isDecided = (version: Version<T>) =>
+      [...this.#updates].every((update) => version.to < update.first || includes(version, update));
     const next = this.#waiting.splice(0, this.#waiting.map(isDecided).lastIndexOf(true) + 1).at(-1);
     this.#shown = next ?? this.#shown;
     return next !== undefined;

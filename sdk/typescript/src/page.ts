@@ -21,7 +21,10 @@ export interface Page<T> {
 export type PagedQuery<T> = (range: PageRange) => Answer<Page<T>>;
 
 /** All rows of a query, read `size` at a time (default 100). Each page is read when it is needed, so together they are no snapshot. */
-export async function* rows<T>(query: PagedQuery<T>, { size }: { size?: number | undefined } = {}): AsyncGenerator<T, void, undefined> {
+export async function* rows<T>(
+  query: PagedQuery<T>,
+  { size }: { size?: number | undefined } = {},
+): AsyncGenerator<T, void, undefined> {
   const limit = pageSize(size);
   let after: Cursor | null = null;
   do {
@@ -33,7 +36,8 @@ export async function* rows<T>(query: PagedQuery<T>, { size }: { size?: number |
 }
 
 /** The same for queries that differ in nothing but the range. */
-export const queryKey = (query: PagedQuery<unknown>): string => query({ after: null, until: null, limit: 1 }).key;
+export const queryKey = (query: PagedQuery<unknown>): string =>
+  query({ after: null, until: null, limit: 1 }).key;
 
 /** @internal */
 export function pageSize(size = 100): number {
@@ -42,7 +46,12 @@ export function pageSize(size = 100): number {
 }
 
 /** @internal */
-export const isSameCursor = (one: Cursor | null, other: Cursor | null): boolean => one !== null && String(one) === String(other);
+export const isSameCursor = (one: Cursor | null, other: Cursor | null): boolean =>
+  one !== null && String(one) === String(other);
 
 /** @internal */
-export const stuck = (): SmtError => new SmtError("unexpected_answer", "the page ends where it begins; does the getter use its range?");
+export const stuck = (): SmtError =>
+  new SmtError(
+    "unexpected_answer",
+    "the page ends where it begins; does the getter use its range?",
+  );

@@ -5,7 +5,15 @@
 import { SmtError } from "./error.js";
 import { Feed } from "./feed.js";
 import { type Version } from "./overlay.js";
-import { type Cursor, isSameCursor, type Page, type PagedQuery, type PageRange, pageSize, stuck } from "./page.js";
+import {
+  type Cursor,
+  isSameCursor,
+  type Page,
+  type PagedQuery,
+  type PageRange,
+  pageSize,
+  stuck,
+} from "./page.js";
 
 /** How a list is loaded. */
 export interface PagesOptions<T> {
@@ -59,7 +67,11 @@ export class Pager<T> {
   #search: { ordinal: bigint; timer: ReturnType<typeof setTimeout> } | undefined;
 
   /** `changed` gets no version if only `error` may have changed. */
-  constructor(query: PagedQuery<T>, { size, livePages = 16, key }: PagesOptions<T>, changed: (version?: Version<Listing<T>>) => void) {
+  constructor(
+    query: PagedQuery<T>,
+    { size, livePages = 16, key }: PagesOptions<T>,
+    changed: (version?: Version<Listing<T>>) => void,
+  ) {
     if (!(livePages >= 3)) throw new SmtError("invalid_value", "`livePages` is at least 3");
     this.#query = query;
     this.#options = { size: pageSize(size), livePages, key };
@@ -73,14 +85,18 @@ export class Pager<T> {
   /** Appends a page, and moves the focus there. */
   load(): void {
     const after = this.#pages.at(-1)?.until ?? null;
-    this.#watch(this.#loader, { after, until: null, limit: this.#options.size }, ({ items, next }, ordinal) => {
-      release(this.#loader);
-      this.#focus = this.#pages.reduce((count, { items }) => count + items.length, 0);
-      this.#pages.push({ after, until: next, items, ordinal });
-      this.#track([], this.#pages.slice(-1));
-      this.#loads++;
-      this.#report();
-    });
+    this.#watch(
+      this.#loader,
+      { after, until: null, limit: this.#options.size },
+      ({ items, next }, ordinal) => {
+        release(this.#loader);
+        this.#focus = this.#pages.reduce((count, { items }) => count + items.length, 0);
+        this.#pages.push({ after, until: next, items, ordinal });
+        this.#track([], this.#pages.slice(-1));
+        this.#loads++;
+        this.#report();
+      },
+    );
   }
 
   focus(row: number): void {
@@ -100,7 +116,11 @@ export class Pager<T> {
     this.#loads = 0;
   }
 
-  #watch(watcher: Watcher<T>, range: PageRange, show: (page: Page<T>, ordinal: bigint) => void): void {
+  #watch(
+    watcher: Watcher<T>,
+    range: PageRange,
+    show: (page: Page<T>, ordinal: bigint) => void,
+  ): void {
     const failed = (error: SmtError) => {
       watcher.error = error;
       this.#changed();
@@ -117,18 +137,27 @@ export class Pager<T> {
 
   /** Watches the pages that should be live, and no others. */
   #arrange(): void {
-    const [last, width] = [this.#pages.length - 1, Math.min(this.#options.livePages - 2, this.#pages.length)];
+    const [last, width] = [
+      this.#pages.length - 1,
+      Math.min(this.#options.livePages - 2, this.#pages.length),
+    ];
     let count = 0;
-    const focused = this.#pages.findIndex(({ items }, at) => (count += items.length) > this.#focus || at === last);
+    const focused = this.#pages.findIndex(
+      ({ items }, at) => (count += items.length) > this.#focus || at === last,
+    );
     const first = Math.max(Math.min(focused - Math.floor(width / 2), last - width), 1);
     const isLive = (at: number) => at === 0 || at === last || (first <= at && at < first + width);
     this.#pages.filter((_, at) => !isLive(at)).forEach(release);
     for (const page of this.#pages.filter(({ feed }, at) => isLive(at) && !feed)) {
-      this.#watch(page, { after: page.after, until: page.until, limit: this.#options.size }, ({ items, next }, ordinal) => {
-        // Half a page leaves room to grow. The program may allow fewer rows than `size`.
-        if (next !== null) this.#split(page, [], Math.ceil(items.length / 2) || 1);
-        else this.#update(page, items, ordinal);
-      });
+      this.#watch(
+        page,
+        { after: page.after, until: page.until, limit: this.#options.size },
+        ({ items, next }, ordinal) => {
+          // Half a page leaves room to grow. The program may allow fewer rows than `size`.
+          if (next !== null) this.#split(page, [], Math.ceil(items.length / 2) || 1);
+          else this.#update(page, items, ordinal);
+        },
+      );
     }
   }
 
@@ -193,11 +222,18 @@ export class Pager<T> {
   #report(): void {
     this.#arrange();
     const to = this.#newest;
-    const from = this.#pages.reduce((from, { feed, error, ordinal }) => (feed && !error && ordinal < from ? ordinal : from), to);
+    const from = this.#pages.reduce(
+      (from, { feed, error, ordinal }) => (feed && !error && ordinal < from ? ordinal : from),
+      to,
+    );
     if (this.#search && from < this.#search.ordinal) return this.#changed();
     this.#endSearch();
     const items = ([] as T[]).concat(...this.#pages.map(({ items }) => items));
-    this.#changed({ value: { items, hasMore: this.#pages.at(-1)!.until !== null, loads: this.#loads }, from, to });
+    this.#changed({
+      value: { items, hasMore: this.#pages.at(-1)!.until !== null, loads: this.#loads },
+      from,
+      to,
+    });
   }
 }
 

@@ -63,13 +63,23 @@ const keyName = (key: string) => `key-${bytesToHex(blake3(utf8ToBytes(key)))}`;
 
 const numbered = (name: string, number: number) => (number === 0 ? name : `${name}-${number}`);
 
-export const runOf = (number: number, payments: Keyed[], open: number[]): Run =>
-  ({ number, entries: payments.map(({ payment, key }, place) => ({ payment, key, number, place, count: payments.length })), open });
+export const runOf = (number: number, payments: Keyed[], open: number[]): Run => ({
+  number,
+  entries: payments.map(({ payment, key }, place) => ({
+    payment,
+    key,
+    number,
+    place,
+    count: payments.length,
+  })),
+  open,
+});
 
 /** The entries of each run. */
 function byRun(entries: Iterable<Entry>): Iterable<Entry[]> {
   const groups = new Map<number, Entry[]>();
-  for (const entry of entries) (groups.get(entry.number) ?? groups.set(entry.number, []).get(entry.number)!).push(entry);
+  for (const entry of entries)
+    (groups.get(entry.number) ?? groups.set(entry.number, []).get(entry.number)!).push(entry);
   return groups.values();
 }
 
@@ -86,7 +96,8 @@ export class PaymentLog {
 
   /** The last run. Cost: two reads; after n runs by others, 2 log n more. */
   async last(): Promise<Run | undefined> {
-    const reaches = async (count: number) => (await this.#shelf.get(`payment-${count - 1}`)) !== undefined;
+    const reaches = async (count: number) =>
+      (await this.#shelf.get(`payment-${count - 1}`)) !== undefined;
     // A browser's user can clear the journal under an open page.
     let count = this.#count > 0 && (await reaches(this.#count)) ? this.#count : 0;
     let step = 1;
@@ -121,7 +132,9 @@ export class PaymentLog {
 
   /** The entry with this seq. */
   async at(seq: bigint): Promise<Entry | undefined> {
-    return (await this.runAt(seq, await this.last()))?.entries.find(({ payment }) => payment.seq === seq);
+    return (await this.runAt(seq, await this.last()))?.entries.find(
+      ({ payment }) => payment.seq === seq,
+    );
   }
 
   /** Whether the payment with this seq has a receipt. */
@@ -217,7 +230,10 @@ export class PaymentLog {
   }
 
   /** Runs `work` while no other caller has its turn. `until` waits for a pause, and throws if the caller gives up. */
-  async inTurn<T>(until: (pause: Promise<void>) => Promise<void>, work: () => Promise<T>): Promise<T> {
+  async inTurn<T>(
+    until: (pause: Promise<void>) => Promise<void>,
+    work: () => Promise<T>,
+  ): Promise<T> {
     for (;;) {
       const release = await this.#shelf.tryLock("turn");
       if (release) return work().finally(release);
@@ -226,8 +242,15 @@ export class PaymentLog {
   }
 
   async #add(run: Run): Promise<boolean> {
-    const payments = run.entries.map(({ payment, key }) => ({ payment: bytesToHex(payment.bytes), id: bytesToHex(payment.id), key }));
-    const text = JSON.stringify({ ...(payments.length === 1 ? payments[0] : { payments }), open: run.open });
+    const payments = run.entries.map(({ payment, key }) => ({
+      payment: bytesToHex(payment.bytes),
+      id: bytesToHex(payment.id),
+      key,
+    }));
+    const text = JSON.stringify({
+      ...(payments.length === 1 ? payments[0] : { payments }),
+      open: run.open,
+    });
     this.#parsed = { text, run };
     return this.#shelf.add(`payment-${run.number}`, text);
   }
@@ -244,7 +267,10 @@ export class PaymentLog {
         return { payment, key };
       };
       const run = runOf(number, (payments ?? [only]).map(read), open);
-      need(run.entries.length > 0 && open.every(Number.isInteger), "it has changed since it was stored");
+      need(
+        run.entries.length > 0 && open.every(Number.isInteger),
+        "it has changed since it was stored",
+      );
       this.#parsed = { text, run };
       return run;
     });
@@ -252,7 +278,10 @@ export class PaymentLog {
 
   /** Makes a run durable, and lets its idempotency keys lead to it. */
   async #addKeys({ number, entries }: Run): Promise<void> {
-    const places = await this.#placesOf(entries.flatMap(({ key }) => key ?? []), number);
+    const places = await this.#placesOf(
+      entries.flatMap(({ key }) => key ?? []),
+      number,
+    );
     const names = places.filter(({ isFree }) => isFree).map(({ name }) => name);
     await (names.length > 0 ? this.#shelf.addAll(names, String(number)) : this.sync());
   }
@@ -271,7 +300,9 @@ export class PaymentLog {
           break;
         }
         const run = runs.get(number) ?? runs.set(number, await this.#byKey(number)).get(number)!;
-        verifying("store", `entry ${number} of the journal is damaged`, () => need(run.has(key), "it lacks an idempotency key"));
+        verifying("store", `entry ${number} of the journal is damaged`, () =>
+          need(run.has(key), "it lacks an idempotency key"),
+        );
         if (!run.get(key)) continue;
         found.push({ name, entry: run.get(key) });
         break;
@@ -284,7 +315,9 @@ export class PaymentLog {
   async #byKey(number: number): Promise<Map<string | undefined, Entry | undefined>> {
     const { entries } = await this.#run(number);
     const outcomes = await this.outcomes(entries);
-    return new Map(entries.map((entry) => [entry.key, outcomes.get(entry) === VOID ? undefined : entry]));
+    return new Map(
+      entries.map((entry) => [entry.key, outcomes.get(entry) === VOID ? undefined : entry]),
+    );
   }
 
   /** The notes of those entries that have one. */
@@ -292,7 +325,8 @@ export class PaymentLog {
     const found = new Map<Entry, string>();
     for (const group of byRun(entries)) {
       const { texts } = await this.#pages(note, group[0]!);
-      for (const entry of group) if (texts.has(entry.place)) found.set(entry, texts.get(entry.place)!);
+      for (const entry of group)
+        if (texts.has(entry.place)) found.set(entry, texts.get(entry.place)!);
     }
     return found;
   }
@@ -301,11 +335,14 @@ export class PaymentLog {
   async #write(note: Note, notes: Map<Entry, string>): Promise<Set<Entry>> {
     const written = new Set<Entry>();
     for (let group of byRun(notes.keys())) {
-      for (let isStored = false; !isStored; ) {
+      for (let isStored = false; !isStored;) {
         const { texts, next } = await this.#pages(note, group[0]!);
         group = group.filter(({ place }) => !texts.has(place));
         if (group.length === 0) break;
-        const page = group[0]!.count === 1 ? notes.get(group[0]!)! : JSON.stringify(group.map((entry) => [entry.place, notes.get(entry)]));
+        const page =
+          group[0]!.count === 1
+            ? notes.get(group[0]!)!
+            : JSON.stringify(group.map((entry) => [entry.place, notes.get(entry)]));
         isStored = await this.#shelf.add(next, page);
       }
       for (const entry of group) written.add(entry);
@@ -314,14 +351,18 @@ export class PaymentLog {
   }
 
   /** The notes about an entry's run by their places, and the name of the page that would continue them. */
-  async #pages(note: Note, { number, count }: Entry): Promise<{ texts: Map<number, string>; next: string }> {
+  async #pages(
+    note: Note,
+    { number, count }: Entry,
+  ): Promise<{ texts: Map<number, string>; next: string }> {
     const texts = new Map<number, string>();
     for (let page = 0; ; page++) {
       const next = numbered(`${note}-${number}`, page);
       const text = texts.size < count ? await this.#shelf.get(next) : undefined;
       if (text === undefined) return { texts, next };
       const parse = () => new Map<number, string>(count === 1 ? [[0, text]] : JSON.parse(text));
-      for (const [place, said] of verifying("store", `${next} of the journal is damaged`, parse)) texts.set(place, said);
+      for (const [place, said] of verifying("store", `${next} of the journal is damaged`, parse))
+        texts.set(place, said);
     }
   }
 }

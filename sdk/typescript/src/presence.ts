@@ -56,7 +56,10 @@ export class Presence<T> {
     const write = (value: T) => this.#form.write(value, addressPrefix(this.#parts.address));
     const member = new Member(this.#parts, write(value), options.status);
     await member.start(overall(options));
-    return { update: async (value) => member.update(write(value)), leave: (options) => member.leave(overall(options)) };
+    return {
+      update: async (value) => member.update(write(value)),
+      leave: (options) => member.leave(overall(options)),
+    };
   }
 }
 
@@ -107,7 +110,8 @@ class Member {
   update(value: Plain): Promise<void> {
     if (this.#leaving) throw new SmtError("closed", "the session has left: join again");
     const offered = bytesToHex(encode(value));
-    if (offered === this.#offered) return this.#refusal ? Promise.reject(this.#refusal) : this.#round;
+    if (offered === this.#offered)
+      return this.#refusal ? Promise.reject(this.#refusal) : this.#round;
     [this.#value, this.#offered, this.#refusal] = [value, offered, undefined];
     return this.#queue();
   }
@@ -148,7 +152,8 @@ class Member {
       const value = this.#value;
       const error = await this.#join({}).then(() => undefined, signerError);
       const isRefused = value !== this.#accepted && (error?.refused || error?.is("invalid_value"));
-      if (isRefused && value === this.#value) [this.#value, this.#refusal] = [this.#accepted, error];
+      if (isRefused && value === this.#value)
+        [this.#value, this.#refusal] = [this.#accepted, error];
       if (!error) this.#accepted = value;
       this.#renewIn(error ? RETRY_MS : RENEWAL_MS);
       notify(this.#status, error);
@@ -158,7 +163,12 @@ class Member {
 
   async #join(options: WaitOptions): Promise<void> {
     const value = this.#value;
-    const once = async () => this.#call(JOIN, [await this.#parts.connection.repeat(() => this.#deposit(options), options), value], options);
+    const once = async () =>
+      this.#call(
+        JOIN,
+        [await this.#parts.connection.repeat(() => this.#deposit(options), options), value],
+        options,
+      );
     await once().catch((error) => {
       if (error?.kind !== "session_ended") throw error;
       this.#withdraw();
@@ -169,14 +179,21 @@ class Member {
 
   /** Makes sure that the present socket has a recent will. Returns its session. */
   async #deposit(options: WaitOptions): Promise<bigint> {
-    const [{ connection, address, payer }, { generation }, signedAt] = [this.#parts, this.#link, Date.now()];
+    const [{ connection, address, payer }, { generation }, signedAt] = [
+      this.#parts,
+      this.#link,
+      Date.now(),
+    ];
     if (this.#will && this.#will.generation !== generation) {
       this.#abandoned ??= this.#will.session;
       this.#will = undefined;
     }
-    if (this.#will && Math.abs(signedAt - this.#will.signedAt) < RENEWAL_MS) return this.#will.session;
+    if (this.#will && Math.abs(signedAt - this.#will.signedAt) < RENEWAL_MS)
+      return this.#will.session;
     const session = this.#will?.session ?? crypto.getRandomValues(new BigUint64Array(1))[0]!;
-    const signing = connection.calls().signAlone(this.#signer, { ...unsigned(address, LEAVE, [session]), payer }, options);
+    const signing = connection
+      .calls()
+      .signAlone(this.#signer, { ...unsigned(address, LEAVE, [session]), payer }, options);
     const operation = await signing.catch((error) => Promise.reject(signerError(error)));
     this.#link.expect(generation);
     await connection.call("smt_setWill", { name: String(session), operation });
@@ -185,18 +202,26 @@ class Member {
   }
 
   async #endAbandoned(options: WaitOptions): Promise<void> {
-    if (this.#abandoned !== undefined) await this.#call(LEAVE, [this.#abandoned], options).catch(ignore);
+    if (this.#abandoned !== undefined)
+      await this.#call(LEAVE, [this.#abandoned], options).catch(ignore);
     this.#abandoned = undefined;
   }
 
   /** A will that stays only ends a session that is over already. */
   #withdraw(): void {
-    if (this.#will?.generation === this.#link.generation) this.#link.request("smt_setWill", { name: String(this.#will.session) }, ignore, ignore);
+    if (this.#will?.generation === this.#link.generation)
+      this.#link.request("smt_setWill", { name: String(this.#will.session) }, ignore, ignore);
     this.#will = undefined;
   }
 
   async #call(method: number, values: Plain[], options: WaitOptions): Promise<void> {
     const { connection, address, payer } = this.#parts;
-    await connection.calls().make(this.#signer, { ...unsigned(address, method, values), payer, skipsJournal: true }, options);
+    await connection
+      .calls()
+      .make(
+        this.#signer,
+        { ...unsigned(address, method, values), payer, skipsJournal: true },
+        options,
+      );
   }
 }

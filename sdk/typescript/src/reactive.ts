@@ -5,11 +5,23 @@
  */
 export function bindMethods(instance: object): void {
   // Subclasses come first, so their methods override those of the base class.
-  for (let type = Object.getPrototypeOf(instance); type !== Object.prototype; type = Object.getPrototypeOf(type)) {
-    for (const [name, { value, get, set }] of Object.entries(Object.getOwnPropertyDescriptors(type))) {
+  for (
+    let type = Object.getPrototypeOf(instance);
+    type !== Object.prototype;
+    type = Object.getPrototypeOf(type)
+  ) {
+    for (const [name, { value, get, set }] of Object.entries(
+      Object.getOwnPropertyDescriptors(type),
+    )) {
       if (name === "constructor" || Object.hasOwn(instance, name)) continue;
-      if (typeof value === "function") Object.defineProperty(instance, name, { value: value.bind(instance), configurable: true, writable: true });
-      else if (get && !set) Object.defineProperty(instance, name, { get: get.bind(instance), configurable: true });
+      if (typeof value === "function")
+        Object.defineProperty(instance, name, {
+          value: value.bind(instance),
+          configurable: true,
+          writable: true,
+        });
+      else if (get && !set)
+        Object.defineProperty(instance, name, { get: get.bind(instance), configurable: true });
     }
   }
 }

@@ -13,11 +13,15 @@ export function verifying<T>(kind: string, what: string, verify: () => T): T {
   try {
     return verify();
   } catch (error) {
-    throw new SmtError(kind, `${what}: ${error instanceof SmtError ? error.message : "it is malformed"}`);
+    throw new SmtError(
+      kind,
+      `${what}: ${error instanceof SmtError ? error.message : "it is malformed"}`,
+    );
   }
 }
 
-export const isHex = (text: unknown): text is string => typeof text === "string" && text.length % 2 === 0 && !/[^0-9a-f]/i.test(text);
+export const isHex = (text: unknown): text is string =>
+  typeof text === "string" && text.length % 2 === 0 && !/[^0-9a-f]/i.test(text);
 
 /** The bytes of a foreign value that should be hex, of this many bytes if `length` is given. */
 export function bytesOf(hex: unknown, length?: number): Uint8Array {

@@ -1,7 +1,14 @@
 // Verifies receipts by the steps of `docs/reference/formats.md`.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, concatBytes } from "@noble/hashes/utils.js";
-import { HAND_OVERS_MAX, isSigned, readHandOver, REPLICAS_MAX, shardOf, type Succession } from "./committee.js";
+import {
+  HAND_OVERS_MAX,
+  isSigned,
+  readHandOver,
+  REPLICAS_MAX,
+  shardOf,
+  type Succession,
+} from "./committee.js";
 import type { Address } from "./form.js";
 import { isHistoryReceipt, readHistoryReceipt } from "./history-receipt.js";
 import { addressText, digest } from "./key.js";
@@ -54,12 +61,20 @@ const BATCH_COUNT_MAX = 1024;
 const SIBLINGS_MAX = 10;
 
 const headerDigest = memoized(16, (header) => digest("smt 2026-11-20 batch header", header));
-const appliedDigest = memoized(256, (...parts) => digest("smt 2026-11-20 applied", concatBytes(...parts)));
-const nodeDigest = memoized(256, (left, right) => digest("smt 2026-11-20 batch node", concatBytes(left, right)));
+const appliedDigest = memoized(256, (...parts) =>
+  digest("smt 2026-11-20 applied", concatBytes(...parts)),
+);
+const nodeDigest = memoized(256, (left, right) =>
+  digest("smt 2026-11-20 batch node", concatBytes(left, right)),
+);
 const payerOf = memoized(16, (publicKey) => accountOf(publicKey));
 
 /** Throws unless the receipt shows a final payment. `own`: a signed payment whose signature is known to be valid. @internal */
-export function readReceipt(receipt: Uint8Array, authority: Authority, own?: Uint8Array): FinalPayment {
+export function readReceipt(
+  receipt: Uint8Array,
+  authority: Authority,
+  own?: Uint8Array,
+): FinalPayment {
   // An archive keeps no batches, so it proves a payment by the history.
   if (isHistoryReceipt(receipt)) return readHistoryReceipt(receipt, authority, undefined, true);
   const { network, address_prefix, level } = authority;
@@ -76,15 +91,21 @@ export function readReceipt(receipt: Uint8Array, authority: Authority, own?: Uin
   const index = reader.number(2);
   const siblings = reader.list(SIBLINGS_MAX, () => reader.take(32));
   need(index < count && count <= BATCH_COUNT_MAX, "the payment has no place in the batch");
-  need(equalBytes(batchRoot(payment.bytes, index, count, siblings), root), "the payment is not in the batch");
+  need(
+    equalBytes(batchRoot(payment.bytes, index, count, siblings), root),
+    "the payment is not in the batch",
+  );
 
   const parts = reader.list(REPLICAS_MAX, () => {
     const start = reader.at;
     const replica = reader.number(1);
     need(reader.number(2) === count, "a signature is of another batch");
     const bits = reader.take(Math.ceil(count / 8));
-    need(((bits[index >> 3]! >> (index & 7)) & 1) === 1, `replica ${replica} has not applied the payment`);
-    need(count % 8 === 0 || bits.at(-1)! >> count % 8 === 0, "it has spare bits");
+    need(
+      ((bits[index >> 3]! >> (index & 7)) & 1) === 1,
+      `replica ${replica} has not applied the payment`,
+    );
+    need(count % 8 === 0 || bits.at(-1)! >> (count % 8) === 0, "it has spare bits");
     const open = reader.u64();
     const applied = appliedDigest(named, header, reader.since(start));
     return { replica, open, applied, signature: reader.take(64) };
@@ -94,7 +115,10 @@ export function readReceipt(receipt: Uint8Array, authority: Authority, own?: Uin
 
   const payer = payerOf(payerKey);
   need(shardOf(payer, level) === shard, "the payer is in another shard");
-  need((own && equalBytes(own, payment.bytes)) || isSigned(payment.signature, id, payerKey), "the payer has not signed");
+  need(
+    (own && equalBytes(own, payment.bytes)) || isSigned(payment.signature, id, payerKey),
+    "the payer has not signed",
+  );
 
   const chain = authority.succession(shard).follow(handOvers);
   const newest = chain.at(-1)!;
@@ -116,15 +140,27 @@ export function readReceipt(receipt: Uint8Array, authority: Authority, own?: Uin
     epoch,
     receipt: bytesToHex(receipt),
     signers: parts.map(({ replica }) => replica),
-    served: committee === newest ? { since: committee.since } : { since: committee.since, until: newest.since - 1n },
+    served:
+      committee === newest
+        ? { since: committee.since }
+        : { since: committee.since, until: newest.since - 1n },
   };
 }
 
 /** The root of a batch of `count` payments that has this one at `index`. */
-function batchRoot(payment: Uint8Array, index: number, count: number, siblings: Uint8Array[]): Uint8Array {
+function batchRoot(
+  payment: Uint8Array,
+  index: number,
+  count: number,
+  siblings: Uint8Array[],
+): Uint8Array {
   let node = digest("smt 2026-11-20 batch leaf", payment);
   let used = 0;
-  for (let [place, width] = [index, count]; width > 1; [place, width] = [place >> 1, (width + 1) >> 1]) {
+  for (
+    let [place, width] = [index, count];
+    width > 1;
+    [place, width] = [place >> 1, (width + 1) >> 1]
+  ) {
     if (place % 2 === 0 && place === width - 1) continue;
     const sibling = siblings[used++];
     need(sibling, "its path is too short");

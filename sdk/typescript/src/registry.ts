@@ -21,55 +21,104 @@ const PART_BYTES = 64_000;
 const FUEL = 60_000_000;
 
 /** The hash that names a program, in hex. */
-export const programHash = (module: Uint8Array): string => bytesToHex(digest("smt 2026-12-22 program", module));
+export const programHash = (module: Uint8Array): string =>
+  bytesToHex(digest("smt 2026-12-22 program", module));
 
 /** See `Connection.publish`. @internal */
-export async function publish(connection: Connection, module: Uint8Array, signer: Signer, options?: WaitOptions): Promise<string> {
+export async function publish(
+  connection: Connection,
+  module: Uint8Array,
+  signer: Signer,
+  options?: WaitOptions,
+): Promise<string> {
   if (!isBytes(module) || bytesToHex(module.subarray(0, 4)) !== "0061736d") {
-    throw new SmtError("invalid_value", "a module is a Uint8Array with WebAssembly, as `smt-node object build` makes it");
+    throw new SmtError(
+      "invalid_value",
+      "a module is a Uint8Array with WebAssembly, as `smt-node object build` makes it",
+    );
   }
-  if (module.length > MODULE_BYTES_MAX) throw new SmtError("invalid_value", `the module has ${module.length} bytes; at most ${MODULE_BYTES_MAX} are allowed`);
+  if (module.length > MODULE_BYTES_MAX)
+    throw new SmtError(
+      "invalid_value",
+      `the module has ${module.length} bytes; at most ${MODULE_BYTES_MAX} are allowed`,
+    );
   const [program, wait] = [programHash(module), overall(options)];
   const call = await registryOf(connection, signer, wait);
   if (await isPublished(connection, program, wait)) return program;
   const [name, parts] = [hex32(program, "a program's hash"), Math.ceil(module.length / PART_BYTES)];
-  for (let part = 0; part < parts; part++) await call(UPLOAD, name, part, module.subarray(part * PART_BYTES, (part + 1) * PART_BYTES));
+  for (let part = 0; part < parts; part++)
+    await call(UPLOAD, name, part, module.subarray(part * PART_BYTES, (part + 1) * PART_BYTES));
   await call(PUBLISH, name, parts);
   return program;
 }
 
 /** See `Connection.create`. @internal */
-export async function create(connection: Connection, program: string, signer: Signer, init: (prefix: string) => Plain[], options?: CreateOptions): Promise<Address> {
+export async function create(
+  connection: Connection,
+  program: string,
+  signer: Signer,
+  init: (prefix: string) => Plain[],
+  options?: CreateOptions,
+): Promise<Address> {
   const [name, wait] = [hex32(program, "a program's hash"), overall(options)];
   const { address_prefix } = await connection.network(wait);
   const near = options?.near === undefined ? undefined : addressBytes(options.near, address_prefix);
   const call = await registryOf(connection, signer, wait, near);
   const values = init(address_prefix);
-  const answer = await call(CREATE, name, ...(near || values.length > 0 ? [encode(values)] : []), ...(near ? [near] : []));
+  const answer = await call(
+    CREATE,
+    name,
+    ...(near || values.length > 0 ? [encode(values)] : []),
+    ...(near ? [near] : []),
+  );
   // A byte string of 32 bytes.
-  if (answer.length !== 34 || answer[0] !== 0x58 || answer[1] !== 32) throw new SmtError("unexpected_answer", "the registry has answered no address");
+  if (answer.length !== 34 || answer[0] !== 0x58 || answer[1] !== 32)
+    throw new SmtError("unexpected_answer", "the registry has answered no address");
   return addressText(decode(answer) as Uint8Array, address_prefix);
 }
 
 /** See `Connection.handOver`. @internal */
-export async function handOver(connection: Connection, object: Address, owner: Address, signer: Signer, options?: WaitOptions): Promise<void> {
+export async function handOver(
+  connection: Connection,
+  object: Address,
+  owner: Address,
+  signer: Signer,
+  options?: WaitOptions,
+): Promise<void> {
   const wait = overall(options);
   const { address_prefix } = await connection.network(wait);
   const values = [addressBytes(object, address_prefix), addressBytes(owner, address_prefix)];
-  await (await registryOf(connection, signer, wait, values[0]))(HAND_OVER, ...values);
+  await (
+    await registryOf(connection, signer, wait, values[0])
+  )(HAND_OVER, ...values);
 }
 
 /** See `Connection.giveGas`. @internal */
-export async function giveGas(connection: Connection, object: Address, gas: bigint, signer: Signer, options?: WaitOptions): Promise<void> {
+export async function giveGas(
+  connection: Connection,
+  object: Address,
+  gas: bigint,
+  signer: Signer,
+  options?: WaitOptions,
+): Promise<void> {
   const [amount, wait] = [t.u64.write(gas, ""), overall(options)];
   const holder = addressBytes(object, (await connection.network(wait)).address_prefix);
-  await (await registryOf(connection, signer, wait, holder))(GIVE_GAS, holder, amount);
+  await (
+    await registryOf(connection, signer, wait, holder)
+  )(GIVE_GAS, holder, amount);
 }
 
-function isPublished(connection: Connection, program: string, options: WaitOptions): Promise<boolean> {
+function isPublished(
+  connection: Connection,
+  program: string,
+  options: WaitOptions,
+): Promise<boolean> {
   return connection.repeat(async () => {
     try {
-      return programHash(bytesField(await connection.call("smt_getProgram", { program }), "module")) === program;
+      return (
+        programHash(bytesField(await connection.call("smt_getProgram", { program }), "module")) ===
+        program
+      );
     } catch (error) {
       if (error instanceof SmtError && error.is("unknown_program")) return false;
       throw error;
@@ -81,29 +130,45 @@ function isPublished(connection: Connection, program: string, options: WaitOptio
  * The registry in the shard of `beside`, or else in that of the endpoint. The address is computed here, or an endpoint could have any object
  * called or paid. @internal
  */
-export async function findRegistry(connection: Connection, options: WaitOptions, beside?: Uint8Array): Promise<Address> {
+export async function findRegistry(
+  connection: Connection,
+  options: WaitOptions,
+  beside?: Uint8Array,
+): Promise<Address> {
   const network = await connection.network(options);
   const { level, address_prefix } = network;
   const shard = await connection.repeat(async () => {
     if (beside) return shardOf(beside, level);
     const info = await connection.call("smt_nodeInfo");
     const trits = level === 0 ? [] : textField(info, "shard").split(".");
-    if (trits.length !== level || !trits.every((trit) => /^[012]$/.test(trit))) throw badReply("it names no shard of this network");
+    if (trits.length !== level || !trits.every((trit) => /^[012]$/.test(trit)))
+      throw badReply("it names no shard of this network");
     return trits.reduce((index, trit) => 3 * index + Number(trit), 0);
   }, options);
   return addressText(network.registry(shard), address_prefix);
 }
 
 /** A function that calls that registry. */
-async function registryOf(connection: Connection, signer: Signer, options: WaitOptions, beside?: Uint8Array) {
+async function registryOf(
+  connection: Connection,
+  signer: Signer,
+  options: WaitOptions,
+  beside?: Uint8Array,
+) {
   const object = await findRegistry(connection, options, beside);
   return async (method: number, ...values: Plain[]) => {
     try {
-      return (await connection.calls().make(signer, { ...unsigned(object, method, values), fuel: FUEL }, options)).answer;
+      return (
+        await connection
+          .calls()
+          .make(signer, { ...unsigned(object, method, values), fuel: FUEL }, options)
+      ).answer;
     } catch (error) {
-      if (error instanceof SmtError && error.kind === "no_gas") error.message += "; in code, buy gas for the signer's key with `wallet.buyGas`";
+      if (error instanceof SmtError && error.kind === "no_gas")
+        error.message += "; in code, buy gas for the signer's key with `wallet.buyGas`";
       if (error instanceof SmtError && ["state_full", "too_few_units"].includes(error.kind)) {
-        error.message += "; buy storage for the signer's key with `wallet.buyStorage` or `smt-node object fund`";
+        error.message +=
+          "; buy storage for the signer's key with `wallet.buyStorage` or `smt-node object fund`";
       }
       throw error;
     }

@@ -12,15 +12,23 @@ const isText = (value: unknown) => typeof value === "string";
 
 export const textField = (reply: unknown, name: string): string => field(reply, name, isText);
 
-export const u32Field = (reply: unknown, name: string): number => field(reply, name, (value) => typeof value === "number" && value === value >>> 0);
+export const u32Field = (reply: unknown, name: string): number =>
+  field(reply, name, (value) => typeof value === "number" && value === value >>> 0);
 
 /** The node writes these as decimal strings. */
 export const u64Field = (reply: unknown, name: string): bigint =>
-  BigInt(field(reply, name, (value) => isText(value) && /^\d{1,20}$/.test(value) && BigInt(value) < 2n ** 64n));
+  BigInt(
+    field(
+      reply,
+      name,
+      (value) => isText(value) && /^\d{1,20}$/.test(value) && BigInt(value) < 2n ** 64n,
+    ),
+  );
 
 /** Hex in a JSON message, or the bytes themselves in a binary one. */
 export const bytesField = (reply: any, name: string): Uint8Array =>
   reply?.[name] instanceof Uint8Array ? reply[name] : hexToBytes(field(reply, name, isHex));
 
 /** The node leaves out lists that are empty. */
-export const listField = (reply: unknown, name: string): any[] => field(reply, name, (value) => value === undefined || Array.isArray(value)) ?? [];
+export const listField = (reply: unknown, name: string): any[] =>
+  field(reply, name, (value) => value === undefined || Array.isArray(value)) ?? [];

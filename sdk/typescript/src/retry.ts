@@ -16,11 +16,17 @@ const RETRY_AFTER_MS_MAX = 5_000;
 export function recover(link: Link, error: SmtError, usualMs: number): number {
   if (error.is(...ELSEWHERE)) link.leave(error);
   const askedMs = Number(error.details.retry_after_ms);
-  return askedMs > usualMs && link.isOpen ? Math.min(askedMs, RETRY_AFTER_MS_MAX) : usualMs * (0.5 + Math.random());
+  return askedMs > usualMs && link.isOpen
+    ? Math.min(askedMs, RETRY_AFTER_MS_MAX)
+    : usualMs * (0.5 + Math.random());
 }
 
 /** See `Connection.repeat`. */
-export async function repeat<T>(link: Link, attempt: () => Promise<T>, deadline: Deadline): Promise<T> {
+export async function repeat<T>(
+  link: Link,
+  attempt: () => Promise<T>,
+  deadline: Deadline,
+): Promise<T> {
   let cause: SmtError | undefined;
   try {
     for (let pauseMs = 50; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
@@ -32,14 +38,23 @@ export async function repeat<T>(link: Link, attempt: () => Promise<T>, deadline:
       if (!outcome.retryable) throw outcome;
       cause = outcome;
       // The next socket has had its own pause. A pause that is cut short outlasts the deadline, so that no attempt begins at the last moment.
-      if (link.generation === generation) await link.until(sleep(Math.min(recover(link, cause, pauseMs), deadline.leftMs + 10)), deadline);
+      if (link.generation === generation)
+        await link.until(
+          sleep(Math.min(recover(link, cause, pauseMs), deadline.leftMs + 10)),
+          deadline,
+        );
     }
   } catch (error) {
     if (!(error instanceof SmtError && error.is("timeout"))) throw error;
     if (!link.isOpen && (!cause || cause.is("unreachable"))) throw link.unreachable();
-    throw new SmtError("timeout", `no endpoint has answered in time${cause ? `; the last error was: ${cause.message}` : ""}`, true, {
-      ...(cause && { cause: cause.kind }),
-    });
+    throw new SmtError(
+      "timeout",
+      `no endpoint has answered in time${cause ? `; the last error was: ${cause.message}` : ""}`,
+      true,
+      {
+        ...(cause && { cause: cause.kind }),
+      },
+    );
   }
 }
 

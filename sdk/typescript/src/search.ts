@@ -89,12 +89,18 @@ export class Search {
     await this.#recall();
     let pruned = 0;
     const failed = (error: unknown) => {
-      if (isKind(error, "pruned") && ++pruned >= PRUNED_TRIES) throw new SmtError("unsearched", error.message);
-      return isKind(error, "unsearched") && !isOfEndpoint(error) ? Promise.reject(error) : distrust(error);
+      if (isKind(error, "pruned") && ++pruned >= PRUNED_TRIES)
+        throw new SmtError("unsearched", error.message);
+      return isKind(error, "unsearched") && !isOfEndpoint(error)
+        ? Promise.reject(error)
+        : distrust(error);
     };
     this.#reached = Number(next);
     try {
-      await this.connection.repeat(() => this.#walk(Number(next), this.#epochsIn(periodMs)).catch(failed), this.deadline);
+      await this.connection.repeat(
+        () => this.#walk(Number(next), this.#epochsIn(periodMs)).catch(failed),
+        this.deadline,
+      );
       return this.#found;
     } catch (error) {
       if (!(error instanceof SmtError) || error.is("closed", "cancelled", "store")) throw error;
@@ -105,7 +111,8 @@ export class Search {
         "`idempotencyPeriod`; 0 turns the search off";
       throw new SmtError("outcome_unknown", message, true, { unsearched_seq: seq });
     } finally {
-      if (this.#isWorthStoring) await this.#keep(this.#epochsIn(Math.max(periodMs, IDEMPOTENCY_PERIOD_MS)));
+      if (this.#isWorthStoring)
+        await this.#keep(this.#epochsIn(Math.max(periodMs, IDEMPOTENCY_PERIOD_MS)));
     }
   }
 
@@ -120,27 +127,42 @@ export class Search {
   /** Makes one attempt. */
   async #walk(next: number, epochs: number): Promise<void> {
     let [settledBy, passed, hasEpoch, at] = [NEVER, 0, false, 0];
-    for (this.#reached = next; this.#wanted.size > 0 && this.#reached > 0 && settledBy + epochs > this.#epoch; ) {
+    for (
+      this.#reached = next;
+      this.#wanted.size > 0 && this.#reached > 0 && settledBy + epochs > this.#epoch;
+    ) {
       this.deadline.check();
       const span = this.#spans[at];
       const floor = span?.end ?? 0;
       if (span && span.first >= this.#reached) {
         at++;
       } else if (span && floor >= this.#reached && this.#wanted.has(span.nonce)) {
-        if (!this.#fetched.has(span.first)) await this.#fetch(Math.min(PAGE_MAX, this.#wanted.size, this.#reached));
+        if (!this.#fetched.has(span.first))
+          await this.#fetch(Math.min(PAGE_MAX, this.#wanted.size, this.#reached));
         const found = this.#fetched.get(span.first);
         need(found, "it has no receipt");
         this.#wanted.delete(span.nonce);
         this.#found.set(span.nonce!, found);
       } else if (span && floor >= this.#reached) {
-        if (passed++ >= SPANS_MAX) throw new SmtError("unsearched", `other devices have made over ${SPANS_MAX} payments since`);
+        if (passed++ >= SPANS_MAX)
+          throw new SmtError(
+            "unsearched",
+            `other devices have made over ${SPANS_MAX} payments since`,
+          );
         [this.#reached, settledBy] = [span.first, span.epoch];
       } else {
         const own = await this.#own(floor);
         if (own) this.#spans.splice(at, 0, own);
         // With a newer epoch, the last span may turn out to be old enough.
         else if (!hasEpoch) hasEpoch = await this.#learnEpoch();
-        else this.#spans.splice(at, 0, ...(await this.#fetch(Math.min(PAGE_MAX, this.#reached - floor)).catch((error) => this.#end(error))));
+        else
+          this.#spans.splice(
+            at,
+            0,
+            ...(await this.#fetch(Math.min(PAGE_MAX, this.#reached - floor)).catch((error) =>
+              this.#end(error),
+            )),
+          );
       }
     }
   }
@@ -148,7 +170,8 @@ export class Search {
   /** No node has the payments from before a restart, so the search ends at the newest one that this device has signed. */
   async #end(error: unknown): Promise<Span[]> {
     for (const old of isKind(error, "pruned") ? this.ancestors : []) {
-      if (await old.at(BigInt(this.#reached - 1))) return [{ first: 0, end: this.#reached, epoch: 0 }];
+      if (await old.at(BigInt(this.#reached - 1)))
+        return [{ first: 0, end: this.#reached, epoch: 0 }];
     }
     throw error;
   }
@@ -160,26 +183,44 @@ export class Search {
     for (let [run, outcomes] = [this.last, new Map<Entry, string>()]; first > floor; first--) {
       const holder = await this.log.runAt(BigInt(first - 1), run);
       if (!holder) break;
-      if (holder !== run || first === end) [run, outcomes] = [holder, await this.log.outcomes(holder.entries)];
-      const outcome = outcomes.get(holder.entries[first - 1 - Number(holder.entries[0]!.payment.seq)]!);
+      if (holder !== run || first === end)
+        [run, outcomes] = [holder, await this.log.outcomes(holder.entries)];
+      const outcome = outcomes.get(
+        holder.entries[first - 1 - Number(holder.entries[0]!.payment.seq)]!,
+      );
       if (outcome === undefined || outcome === VOID) break;
       receipt = outcome;
     }
     if (first === end) return undefined;
     this.#isWorthStoring ||= end - first >= OWN_WORTH_STORING;
-    return { first, end, epoch: first === 0 ? NEVER : Number(this.network.verifyReceipt(receipt).epoch) };
+    return {
+      first,
+      end,
+      epoch: first === 0 ? NEVER : Number(this.network.verifyReceipt(receipt).epoch),
+    };
   }
 
   async #learnEpoch(): Promise<true> {
-    const reply = await this.connection.call("smt_getProof", { address: this.#address }, this.deadline);
-    this.#epoch = Math.max(this.#epoch, Number((await this.certifier.header(reply, this.deadline)).epoch));
+    const reply = await this.connection.call(
+      "smt_getProof",
+      { address: this.#address },
+      this.deadline,
+    );
+    this.#epoch = Math.max(
+      this.#epoch,
+      Number((await this.certifier.header(reply, this.deadline)).epoch),
+    );
     return (this.#isWorthStoring = true);
   }
 
   /** The spans of the seqs that come next: at least one, and at most `limit`. */
   async #fetch(limit: number): Promise<Span[]> {
     const [before, spans] = [this.#reached, [] as Span[]];
-    const reply = await this.connection.call("smt_getPayerReceipts", { address: this.#address, before: String(before), limit }, this.deadline);
+    const reply = await this.connection.call(
+      "smt_getPayerReceipts",
+      { address: this.#address, before: String(before), limit },
+      this.deadline,
+    );
     for (const hex of listField(reply, "receipts").slice(0, limit)) {
       const [bytes, first] = [bytesOf(hex), before - 1 - spans.length];
       const { payer, seq, epoch, receipt } = readReceipt(bytes, this.network);
@@ -190,7 +231,10 @@ export class Search {
     }
     if (spans.length > 0) return spans;
     const header = await this.certifier.header(reply.void, this.deadline);
-    need(!provenConsumer(bytesOf(reply.void.proof), header, this.account, BigInt(before - 1)), "it withholds a receipt");
+    need(
+      !provenConsumer(bytesOf(reply.void.proof), header, this.account, BigInt(before - 1)),
+      "it withholds a receipt",
+    );
     return [{ first: before - 1, end: before, epoch: NEVER }];
   }
 
@@ -212,8 +256,13 @@ export class Search {
     const spans: Span[] = [];
     for (const span of this.#spans) {
       const above = spans.at(-1);
-      const joins = above?.first === span.end && above.nonce === undefined && span.nonce === undefined;
-      spans.push(joins ? { ...spans.pop()!, first: span.first, epoch: Math.min(span.epoch, above.epoch) } : span);
+      const joins =
+        above?.first === span.end && above.nonce === undefined && span.nonce === undefined;
+      spans.push(
+        joins
+          ? { ...spans.pop()!, first: span.first, epoch: Math.min(span.epoch, above.epoch) }
+          : span,
+      );
       if (spans.at(-1)!.epoch + epochs <= this.#epoch || spans.length >= SPANS_MAX) break;
     }
     await this.log.keepSearched(JSON.stringify({ epoch: this.#epoch, spans }));

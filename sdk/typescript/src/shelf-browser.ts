@@ -28,12 +28,16 @@ function open(name: string): Promise<IDBDatabase> {
 /** The shelf `scope` in the database of this name. */
 export function browserShelf(database: string, scope: string): Shelf {
   /** Makes one request, and returns its result when its transaction is on disk. */
-  async function transact<T>(mode: IDBTransactionMode, ask: (store: IDBObjectStore) => IDBRequest<T>): Promise<T> {
+  async function transact<T>(
+    mode: IDBTransactionMode,
+    ask: (store: IDBObjectStore) => IDBRequest<T>,
+  ): Promise<T> {
     const transaction = (await open(database)).transaction(STORE, mode, { durability: "strict" });
     const request = ask(transaction.objectStore(STORE));
     return new Promise((done, failed) => {
       transaction.oncomplete = () => done(request.result);
-      transaction.onabort = () => failed(transaction.error ?? new Error("the transaction was aborted"));
+      transaction.onabort = () =>
+        failed(transaction.error ?? new Error("the transaction was aborted"));
     });
   }
 
@@ -50,13 +54,17 @@ export function browserShelf(database: string, scope: string): Shelf {
     },
     async addAll(names, text) {
       // A request that fails would abort the transaction.
-      const skipTaken = (event: Event) => (event.target as IDBRequest).error?.name === "ConstraintError" && event.preventDefault();
-      const add = (store: IDBObjectStore, name: string) => Object.assign(store.add(text, [scope, name]), { onerror: skipTaken });
-      if (names.length > 0) await transact("readwrite", (store) => names.map((name) => add(store, name))[0]!);
+      const skipTaken = (event: Event) =>
+        (event.target as IDBRequest).error?.name === "ConstraintError" && event.preventDefault();
+      const add = (store: IDBObjectStore, name: string) =>
+        Object.assign(store.add(text, [scope, name]), { onerror: skipTaken });
+      if (names.length > 0)
+        await transact("readwrite", (store) => names.map((name) => add(store, name))[0]!);
     },
     remove: (name) => transact("readwrite", (store) => store.delete([scope, name])),
     // An array sorts after every text.
-    list: () => transact("readonly", (store) => store.getAll(IDBKeyRange.bound([scope], [scope, []]))),
+    list: () =>
+      transact("readonly", (store) => store.getAll(IDBKeyRange.bound([scope], [scope, []]))),
     sync: async () => {},
     tryLock: (name) => tryWebLock(`${database} ${scope} ${name}`),
   };

@@ -27,7 +27,11 @@ export const hasFolders = (): boolean => typeof globalThis.process?.getBuiltinMo
 export function defaultFolder(): string {
   const { SMT_WALLET_DIR, XDG_DATA_HOME } = process.env;
   if (SMT_WALLET_DIR) return SMT_WALLET_DIR;
-  return path().join(XDG_DATA_HOME || path().join(os().homedir(), ".local", "share"), "smt", "wallet");
+  return path().join(
+    XDG_DATA_HOME || path().join(os().homedir(), ".local", "share"),
+    "smt",
+    "wallet",
+  );
 }
 
 /** The absolute path of the journal in a folder. Those of the other languages have other formats, and can lie beside it. */
@@ -57,7 +61,10 @@ export function folderShelf(root: string, scope: string): Shelf {
     if (made !== undefined || !isMade) await syncAncestors(folder);
     isMade = true;
   };
-  const read = async (file: string) => (fsSync().statSync(file, { throwIfNoEntry: false }) ? fsSync().readFileSync(file, "utf8") : undefined);
+  const read = async (file: string) =>
+    fsSync().statSync(file, { throwIfNoEntry: false })
+      ? fsSync().readFileSync(file, "utf8")
+      : undefined;
   const get = (name: string) => unless("ENOENT", read(file(name)));
   /** Gives one file all those names that are free, and returns their number. */
   const link = async (names: string[], text: string) => {
@@ -65,7 +72,10 @@ export function folderShelf(root: string, scope: string): Shelf {
     const temporary = file(`.${token()}`);
     try {
       const handle = await fs().open(temporary, "wx", 0o600);
-      await handle.writeFile(text).then(() => handle.sync()).finally(() => handle.close());
+      await handle
+        .writeFile(text)
+        .then(() => handle.sync())
+        .finally(() => handle.close());
       const added = names.filter((name) => tryLink(temporary, file(name))).length;
       await syncFolder(folder);
       return added;
@@ -78,13 +88,15 @@ export function folderShelf(root: string, scope: string): Shelf {
     get,
     add: async (name, text) => (await link([name], text)) > 0,
     async addAll(names, text) {
-      for (let at = 0; at < names.length; at += LINKS_MAX) await link(names.slice(at, at + LINKS_MAX), text);
+      for (let at = 0; at < names.length; at += LINKS_MAX)
+        await link(names.slice(at, at + LINKS_MAX), text);
     },
     remove: (name) => unless("ENOENT", fs().unlink(file(name))),
     async list() {
       const names = (await unless("ENOENT", fs().readdir(folder))) ?? [];
       const texts = [];
-      for (const name of names) if (name !== "locks" && !name.startsWith(".")) texts.push(await get(name));
+      for (const name of names)
+        if (name !== "locks" && !name.startsWith(".")) texts.push(await get(name));
       return texts.filter((text) => text !== undefined);
     },
     sync: () => syncFolder(folder),
@@ -109,7 +121,10 @@ function tryLink(file: string, name: string): boolean {
 }
 
 /** Removes a file that does no harm if it stays. */
-const discard = (file: string) => fs().unlink(file).catch(() => undefined);
+const discard = (file: string) =>
+  fs()
+    .unlink(file)
+    .catch(() => undefined);
 
 async function syncFolder(folder: string): Promise<void> {
   // Windows cannot open a folder, and journals its names itself.
@@ -120,8 +135,17 @@ async function syncFolder(folder: string): Promise<void> {
 
 /** Makes the path to a folder durable, as far as this user can have made it. Another process may have made it and died. */
 async function syncAncestors(folder: string): Promise<void> {
-  for (let above = path().dirname(folder); above !== folder; [folder, above] = [above, path().dirname(above)]) {
-    const isWritable = await fs().access(above, fs().constants.W_OK).then(() => true, () => false);
+  for (
+    let above = path().dirname(folder);
+    above !== folder;
+    [folder, above] = [above, path().dirname(above)]
+  ) {
+    const isWritable = await fs()
+      .access(above, fs().constants.W_OK)
+      .then(
+        () => true,
+        () => false,
+      );
     if (!isWritable) return;
     await unless("EACCES", syncFolder(above));
   }
@@ -172,7 +196,9 @@ function listen(at: string): Promise<Release> {
   return new Promise((done, failed) => {
     server.on("error", failed);
     // `exclusive`: a worker of a cluster listens itself, and not through its primary.
-    server.listen({ path: at, exclusive: true }, () => done(() => new Promise((closed) => server.close(() => closed()))));
+    server.listen({ path: at, exclusive: true }, () =>
+      done(() => new Promise((closed) => server.close(() => closed()))),
+    );
     server.unref();
   });
 }

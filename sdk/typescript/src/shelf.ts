@@ -29,7 +29,8 @@ export function memoryShelf(): Shelf {
       texts.set(name, text);
       return true;
     },
-    addAll: async (names, text) => names.forEach((name) => texts.has(name) || texts.set(name, text)),
+    addAll: async (names, text) =>
+      names.forEach((name) => texts.has(name) || texts.set(name, text)),
     remove: async (name) => void texts.delete(name),
     list: async () => [...texts.values()],
     sync: async () => {},

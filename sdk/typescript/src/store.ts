@@ -28,7 +28,10 @@ export class Store<S extends object> {
 
   /** The state stays the same object unless a field differs. */
   set(state: S): void {
-    if ((Object.keys(state) as (keyof S)[]).every((name) => Object.is(state[name], this.state[name]))) return;
+    if (
+      (Object.keys(state) as (keyof S)[]).every((name) => Object.is(state[name], this.state[name]))
+    )
+      return;
     this.state = state;
     for (const listener of [...this.#listeners]) listener();
   }

@@ -45,7 +45,11 @@ export function streamOf<T>(open: () => Source<T>, { newestOnly = false } = {}):
   };
 }
 
-async function* iterate<T>(source: Source<T>, newestOnly: boolean, options: WaitOptions): AsyncGenerator<T, void, undefined> {
+async function* iterate<T>(
+  source: Source<T>,
+  newestOnly: boolean,
+  options: WaitOptions,
+): AsyncGenerator<T, void, undefined> {
   const waiting: ({ value: T } | SmtError)[] = [];
   let stop: (() => void) | undefined;
   let wake = () => {};
@@ -61,7 +65,10 @@ async function* iterate<T>(source: Source<T>, newestOnly: boolean, options: Wait
     for (;;) {
       const deadline = new Deadline(options, Infinity);
       if (waiting.length === 0) {
-        stop ??= source((value) => add({ value }), (error) => error.retryable || add(error));
+        stop ??= source(
+          (value) => add({ value }),
+          (error) => error.retryable || add(error),
+        );
         await deadline.race(new Promise<void>((done) => (wake = done)));
       } else if (deadline.signal?.aborted) {
         deadline.check();

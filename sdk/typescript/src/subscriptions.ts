@@ -107,10 +107,19 @@ export class Subscriptions {
     const subscription = this.#byId.get(id);
     // It was ended here while the notification was under way.
     if (!subscription) return;
-    if (reason === "finished") return this.#end(subscription, new SmtError("pruned", "the node no longer has what comes next"));
-    if (reason !== undefined) return this.#restart(subscription, new SmtError(reason === "behind" ? reason : "ended", "the node has ended the subscription"));
+    if (reason === "finished")
+      return this.#end(
+        subscription,
+        new SmtError("pruned", "the node no longer has what comes next"),
+      );
+    if (reason !== undefined)
+      return this.#restart(
+        subscription,
+        new SmtError(reason === "behind" ? reason : "ended", "the node has ended the subscription"),
+      );
     const { signer, needsLogin } = subscription.login;
-    if (!signer || needsLogin || event?.error?.data?.kind !== "login_required") return this.#attempt(subscription, () => this.#accept(subscription, event));
+    if (!signer || needsLogin || event?.error?.data?.kind !== "login_required")
+      return this.#attempt(subscription, () => this.#accept(subscription, event));
     subscription.login = { signer, needsLogin: true };
     this.#start(subscription);
   }
@@ -129,14 +138,16 @@ export class Subscriptions {
     const reached = new Map<string | undefined, bigint>();
     for (const [subscription, { event, ordinal }] of this.#held) {
       if (waiting.has(subscription.object)) continue;
-      if (ordinal > (reached.get(subscription.object) ?? -1n)) reached.set(subscription.object, ordinal);
+      if (ordinal > (reached.get(subscription.object) ?? -1n))
+        reached.set(subscription.object, ordinal);
       this.#held.delete(subscription);
       subscription.hasShown = true;
       this.#attempt(subscription, () => subscription.event(event));
     }
     for (const subscription of this.#all) {
       const ordinal = reached.get(subscription.object);
-      if (ordinal !== undefined && !this.#lagging.has(subscription)) notify(subscription.confirmed, ordinal);
+      if (ordinal !== undefined && !this.#lagging.has(subscription))
+        notify(subscription.confirmed, ordinal);
     }
   }
 
@@ -144,7 +155,10 @@ export class Subscriptions {
     try {
       work();
     } catch (error) {
-      this.#restart(subscription, error instanceof SmtError && error.retryable ? error : badReply("an event is malformed"));
+      this.#restart(
+        subscription,
+        error instanceof SmtError && error.retryable ? error : badReply("an event is malformed"),
+      );
     }
   }
 
@@ -152,23 +166,31 @@ export class Subscriptions {
     this.#stop(subscription);
     if (!this.#link.isOpen) return;
     const { start } = subscription;
-    const failed = (error: SmtError) => subscription.start === start && this.#refused(subscription, error);
+    const failed = (error: SmtError) =>
+      subscription.start === start && this.#refused(subscription, error);
     const done = ({ subscription: id }: { subscription?: unknown }) => {
-      if (typeof id !== "string" || this.#byId.has(id)) return failed(badReply("it names no new subscription"));
+      if (typeof id !== "string" || this.#byId.has(id))
+        return failed(badReply("it names no new subscription"));
       if (subscription.start !== start) return this.#unsubscribe(id);
       Object.assign(subscription, { id, reportAt: undefined, refusals: 0 });
       this.#byId.set(id, subscription);
     };
     const request: { topic?: unknown; address?: unknown } = subscription.request();
-    subscription.object = request?.topic === "answer" ? String(request.address).toLowerCase() : undefined;
+    subscription.object =
+      request?.topic === "answer" ? String(request.address).toLowerCase() : undefined;
     this.#logins.request("smt_subscribe", request, subscription.login, done, failed);
   }
 
   #refused(subscription: Subscription, error: SmtError): void {
-    const mayPass = error.retryable || (error.is("too_many_subscriptions") && subscription.refusals++ < REFUSALS_MAX);
+    const mayPass =
+      error.retryable ||
+      (error.is("too_many_subscriptions") && subscription.refusals++ < REFUSALS_MAX);
     if (!mayPass) return this.#end(subscription, error);
     this.#restart(subscription, error);
-    if (error.is(...OUT_OF_DATE) && Date.now() > (subscription.reportAt ??= Date.now() + PATIENCE_MS)) {
+    if (
+      error.is(...OUT_OF_DATE) &&
+      Date.now() > (subscription.reportAt ??= Date.now() + PATIENCE_MS)
+    ) {
       subscription.reportAt = undefined;
       notify(subscription.failed, error);
     }
@@ -177,7 +199,8 @@ export class Subscriptions {
   #restart(subscription: Subscription, cause: SmtError): void {
     this.#stop(subscription);
     const pauseMs = recover(this.#link, cause, RESTART_MS);
-    if (this.#all.has(subscription)) subscription.timer = setTimeout(() => this.#start(subscription), pauseMs);
+    if (this.#all.has(subscription))
+      subscription.timer = setTimeout(() => this.#start(subscription), pauseMs);
   }
 
   #end(subscription: Subscription, error?: SmtError): void {

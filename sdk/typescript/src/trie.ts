@@ -24,7 +24,11 @@ export interface TrieRoot {
 }
 
 /** Verifies a proof for `key`. Returns its value, or nothing if the proof shows that it is absent. */
-export function provenValue(proof: Uint8Array, root: TrieRoot, key: Uint8Array): Uint8Array | undefined {
+export function provenValue(
+  proof: Uint8Array,
+  root: TrieRoot,
+  key: Uint8Array,
+): Uint8Array | undefined {
   const reader = new Reader(proof);
   const path = pathOf(key);
   let depth = reader.number(1);
@@ -32,7 +36,10 @@ export function provenValue(proof: Uint8Array, root: TrieRoot, key: Uint8Array):
   const levels = Array.from({ length: reader.number(1) }, () => {
     const [skip, flags, sum] = [reader.number(1), reader.number(1), reader.u64()];
     const child = path[depth + skip];
-    need(skip <= SKIP_MAX && child !== undefined && (child === 2 ? flags === MIDSTATE : flags < 4), "a level of its path is malformed");
+    need(
+      skip <= SKIP_MAX && child !== undefined && (child === 2 ? flags === MIDSTATE : flags < 4),
+      "a level of its path is malformed",
+    );
     const others = child === 2 ? [reader.take(32)] : children(reader, flags, 2);
     const tail = innerTail(depth, skip, sum, packed(path.slice(depth, depth + skip)));
     depth += skip + 1;
@@ -45,33 +52,56 @@ export function provenValue(proof: Uint8Array, root: TrieRoot, key: Uint8Array):
     if (child === 2) return finishHash(others[0]!, concatBytes(below, tail));
     return blake3(concatBytes(...others.toSpliced(child, 0, below), tail));
   }, end.hash);
-  need(rootDepth === (equalBytes(hash, EMPTY) ? 0 : root.depth), "its path begins at another depth");
-  need(equalBytes(hash, root.hash) && (levels[0] ?? end).sum === root.sum, "its path leads to another root");
+  need(
+    rootDepth === (equalBytes(hash, EMPTY) ? 0 : root.depth),
+    "its path begins at another depth",
+  );
+  need(
+    equalBytes(hash, root.hash) && (levels[0] ?? end).sum === root.sum,
+    "its path leads to another root",
+  );
   return end.value;
 }
 
 /** The node or empty slot at `depth` that the levels lead to. */
-function readEnd(reader: Reader, key: Uint8Array, path: number[], depth: number): { hash: Uint8Array; sum: bigint; value?: Uint8Array } {
+function readEnd(
+  reader: Reader,
+  key: Uint8Array,
+  path: number[],
+  depth: number,
+): { hash: Uint8Array; sum: bigint; value?: Uint8Array } {
   const tag = reader.number(1);
   if (tag === 0) return { hash: EMPTY, sum: 0n };
   if (tag === 1) {
     const [sum, length] = [reader.u64(), reader.number(2)];
     need(length <= VALUE_BYTES_MAX, "a value is too long");
     const value = reader.take(length);
-    const field = length <= FIELD_BYTES ? value : blake3(value, { key: utf8ToBytes("smt-trie leaf value BLAKE3 key 1") });
+    const field =
+      length <= FIELD_BYTES
+        ? value
+        : blake3(value, { key: utf8ToBytes("smt-trie leaf value BLAKE3 key 1") });
     return { hash: leafHash(key, field, depth, sum, length), sum, value };
   }
   if (tag === 2) {
     const [other, sum, length] = [reader.take(32), reader.u64(), reader.number(2)];
     need(!equalBytes(other, key), "it shows the key itself as another one");
-    return { hash: leafHash(other, reader.take(length <= FIELD_BYTES ? length : 32), depth, sum, length), sum };
+    return {
+      hash: leafHash(other, reader.take(length <= FIELD_BYTES ? length : 32), depth, sum, length),
+      sum,
+    };
   }
   need(tag === 3, "the end of its path is malformed");
   const skip = reader.number(1);
   const [skipped, flags, sum] = [reader.take(Math.ceil(skip / 5)), reader.number(1), reader.u64()];
   need(skip <= SKIP_MAX && depth + skip < TRITS && flags < 8, "the end of its path is malformed");
-  need(!equalBytes(skipped, packed(path.slice(depth, depth + skip))), "its path ends before the key's");
-  return { hash: blake3(concatBytes(...children(reader, flags, 3), innerTail(depth, skip, sum, skipped))), sum };
+  need(
+    !equalBytes(skipped, packed(path.slice(depth, depth + skip))),
+    "its path ends before the key's",
+  );
+  return {
+    hash: blake3(concatBytes(...children(reader, flags, 3), innerTail(depth, skip, sum, skipped))),
+    sum,
+  };
 }
 
 /** A key's trits, most significant first. */
@@ -82,26 +112,52 @@ function pathOf(key: Uint8Array): number[] {
 
 /** Five trits to a byte. */
 const packed = (trits: number[]) =>
-  Uint8Array.from({ length: Math.ceil(trits.length / 5) }, (_, at) => parseInt(trits.slice(5 * at, 5 * at + 5).join("").padEnd(5, "0"), 3));
+  Uint8Array.from({ length: Math.ceil(trits.length / 5) }, (_, at) =>
+    parseInt(
+      trits
+        .slice(5 * at, 5 * at + 5)
+        .join("")
+        .padEnd(5, "0"),
+      3,
+    ),
+  );
 
 const children = (reader: Reader, flags: number, count: number) =>
   Array.from({ length: count }, (_, bit) => ((flags >> bit) & 1 ? reader.take(32) : EMPTY));
 
-const padded = (bytes: Uint8Array, length: number) => concatBytes(bytes, new Uint8Array(length - bytes.length));
+const padded = (bytes: Uint8Array, length: number) =>
+  concatBytes(bytes, new Uint8Array(length - bytes.length));
 
 /** The last 32 bytes of an inner node. */
 const innerTail = (depth: number, skip: number, sum: bigint, skipped: Uint8Array) =>
   concatBytes(Uint8Array.of(1, depth, skip), little(8, sum), padded(skipped, 21));
 
 const leafHash = (key: Uint8Array, field: Uint8Array, depth: number, sum: bigint, length: number) =>
-  blake3(padded(concatBytes(key, padded(field, FIELD_BYTES), Uint8Array.of(2, depth, 0), little(8, sum), little(2, length)), 128));
+  blake3(
+    padded(
+      concatBytes(
+        key,
+        padded(field, FIELD_BYTES),
+        Uint8Array.of(2, depth, 0),
+        little(8, sum),
+        little(2, length),
+      ),
+      128,
+    ),
+  );
 
 const BLAKE3_IV = [0x6a09e667, 0xbb67ae85, 0x3c6ef372, 0xa54ff53a];
 const BLAKE3_PERMUTATION = [2, 6, 3, 10, 7, 0, 4, 13, 1, 11, 12, 5, 9, 14, 15, 8];
 /** The four columns and the four diagonals of the state. */
 const BLAKE3_QUARTERS = [
-  [0, 4, 8, 12], [1, 5, 9, 13], [2, 6, 10, 14], [3, 7, 11, 15],
-  [0, 5, 10, 15], [1, 6, 11, 12], [2, 7, 8, 13], [3, 4, 9, 14],
+  [0, 4, 8, 12],
+  [1, 5, 9, 13],
+  [2, 6, 10, 14],
+  [3, 7, 11, 15],
+  [0, 5, 10, 15],
+  [1, 6, 11, 12],
+  [2, 7, 8, 13],
+  [3, 4, 9, 14],
 ] as const;
 const CHUNK_END_AND_ROOT = 10;
 
@@ -111,7 +167,14 @@ function finishHash(midstate: Uint8Array, block: Uint8Array): Uint8Array {
     const reader = new Reader(bytes);
     return Array.from({ length: bytes.length / 4 }, () => reader.number(4));
   };
-  const state = Uint32Array.from([...words(midstate), ...BLAKE3_IV, 0, 0, block.length, CHUNK_END_AND_ROOT]);
+  const state = Uint32Array.from([
+    ...words(midstate),
+    ...BLAKE3_IV,
+    0,
+    0,
+    block.length,
+    CHUNK_END_AND_ROOT,
+  ]);
   const mix = (sum: number, addend: number, word: number, rotated: number, bits: number) => {
     state[sum] = state[sum]! + state[addend]! + word;
     const mixed = state[rotated]! ^ state[sum];
@@ -127,5 +190,7 @@ function finishHash(midstate: Uint8Array, block: Uint8Array): Uint8Array {
     }
     message = BLAKE3_PERMUTATION.map((from) => message[from]!);
   }
-  return concatBytes(...Array.from({ length: 8 }, (_, at) => little(4, (state[at]! ^ state[at + 8]!) >>> 0)));
+  return concatBytes(
+    ...Array.from({ length: 8 }, (_, at) => little(4, (state[at]! ^ state[at + 8]!) >>> 0)),
+  );
 }

@@ -31,7 +31,10 @@ export class Deadline implements WaitOptions {
 
   constructor({ timeout, signal }: WaitOptions = {}, defaultMs = PATIENCE_MS) {
     if (timeout !== undefined && !(typeof timeout === "number" && timeout >= 0)) {
-      throw new SmtError("invalid_value", "a timeout is a number of milliseconds, and not negative");
+      throw new SmtError(
+        "invalid_value",
+        "a timeout is a number of milliseconds, and not negative",
+      );
     }
     this.signal = signal;
     this.#end = Date.now() + (timeout ?? defaultMs);
@@ -61,7 +64,10 @@ export class Deadline implements WaitOptions {
       if (this.signal?.aborted) cancel();
       this.signal?.addEventListener("abort", cancel);
       // A timer can fire a millisecond before the clock agrees.
-      const watch = () => (this.leftMs === 0 ? failed(timedOut()) : (timer = setTimeout(watch, Math.min(this.leftMs, TIMER_MS_MAX))));
+      const watch = () =>
+        this.leftMs === 0
+          ? failed(timedOut())
+          : (timer = setTimeout(watch, Math.min(this.leftMs, TIMER_MS_MAX)));
       if (this.#end < Infinity) watch();
     });
     return raced.finally(() => {
@@ -72,12 +78,15 @@ export class Deadline implements WaitOptions {
 
   async sleep(ms: number): Promise<void> {
     let timer: ReturnType<typeof setTimeout> | undefined;
-    await this.race(new Promise((wake) => (timer = setTimeout(wake, ms)))).finally(() => clearTimeout(timer));
+    await this.race(new Promise((wake) => (timer = setTimeout(wake, ms)))).finally(() =>
+      clearTimeout(timer),
+    );
   }
 }
 
 /** A timeout covers all steps. Without one, each step has its own default. */
-export const overall = (options: WaitOptions = {}): WaitOptions => (options.timeout === undefined ? options : new Deadline(options));
+export const overall = (options: WaitOptions = {}): WaitOptions =>
+  options.timeout === undefined ? options : new Deadline(options);
 
 /** Lets callers that come while `work` is under way wait for the same run. */
 export function shared<T>(work: () => Promise<T>): () => Promise<T> {

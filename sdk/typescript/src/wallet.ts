@@ -8,7 +8,16 @@ import type { HistoryEntry, IncomingOptions, IncomingPayment } from "./history.j
 import { Journal } from "./journal.js";
 import { addressBytes, addressText, publicKeyOf, type Signer, signRecord } from "./key.js";
 import { fetchReply, withReply } from "./outcome.js";
-import { accountOf, isObject, memoBytesMax, memoTextOf, PAYMENT_CONTEXT, paymentRecord, readPayment, type Terms } from "./payment.js";
+import {
+  accountOf,
+  isObject,
+  memoBytesMax,
+  memoTextOf,
+  PAYMENT_CONTEXT,
+  paymentRecord,
+  readPayment,
+  type Terms,
+} from "./payment.js";
 import { type Entry, type Keyed, type Reporter, type Run, runOf, VOID } from "./payment-log.js";
 import { bindMethods } from "./reactive.js";
 import { isHex, Reader } from "./reader.js";
@@ -51,7 +60,8 @@ export interface Payout {
 export type PayManyOptions = Pick<PayOptions, "idempotencyPeriod" | "timeout" | "signal">;
 
 /** What has become of a payout: either `payment`, or the `error` that `pay` would have thrown. */
-export type PayoutResult = { payment: Payment; error?: undefined } | { payment?: undefined; error: SmtError };
+export type PayoutResult =
+  { payment: Payment; error?: undefined } | { payment?: undefined; error: SmtError };
 
 /** The options of buying gas or storage. */
 export interface BuyOptions extends WaitOptions {
@@ -73,7 +83,10 @@ export interface Payment extends FinalPayment {
 }
 
 /** A signed payment whose outcome no caller has received. It may be paid already. */
-export interface OpenPayment extends Pick<FinalPayment, "id" | "seq" | "payee" | "amount" | "memo" | "memoText"> {
+export interface OpenPayment extends Pick<
+  FinalPayment,
+  "id" | "seq" | "payee" | "amount" | "memo" | "memoText"
+> {
   idempotencyKey?: string;
 }
 
@@ -157,9 +170,16 @@ export class Wallet {
   #sender?: Sender;
 
   /** `options` can also be just the journal, or the path of its folder. */
-  constructor(connection: Connection, signer: Signer, options: WalletOptions | Journal | string = {}) {
+  constructor(
+    connection: Connection,
+    signer: Signer,
+    options: WalletOptions | Journal | string = {},
+  ) {
     bindMethods(this);
-    const journal = typeof options === "string" || options instanceof Journal ? options : (options.journal ?? Journal.durable());
+    const journal =
+      typeof options === "string" || options instanceof Journal
+        ? options
+        : (options.journal ?? Journal.durable());
     this.#connection = connection;
     this.#signer = signer;
     this.#publicKey = publicKeyOf(signer);
@@ -238,9 +258,17 @@ export class Wallet {
     let cause: SmtError | undefined;
     try {
       // A run checks only its own payments.
-      if (requests.length > RUN_MAX) await this.#check(sender, new Map(requests), periodMs, new Deadline(options));
+      if (requests.length > RUN_MAX)
+        await this.#check(sender, new Map(requests), periodMs, new Deadline(options));
       for (let at = 0; at < requests.length; at += RUN_MAX) {
-        await this.#run(sender, new Map(requests.slice(at, at + RUN_MAX)), undefined, periodMs, new Deadline(options), progress);
+        await this.#run(
+          sender,
+          new Map(requests.slice(at, at + RUN_MAX)),
+          undefined,
+          periodMs,
+          new Deadline(options),
+          progress,
+        );
       }
     } catch (error) {
       if (!progress.owesResults) throw error;
@@ -278,13 +306,30 @@ export class Wallet {
       await log.sync();
       // At once, so that one whose outcome or reply no node knows any more does not use up the time of the others.
       const stored = await log.outcomes(entries);
-      const groups = [false, true].map((isSettled) => entries.filter((entry) => stored.has(entry) === isSettled));
-      const finish = async (group: Entry[]) => this.#ends(sender, group, await sender.settle(group, [], deadline), true, undefined, deadline);
-      const ends = (await Promise.all(groups.map(finish))).flat().sort((a, b) => Number(a.entry.payment.seq - b.entry.payment.seq));
+      const groups = [false, true].map((isSettled) =>
+        entries.filter((entry) => stored.has(entry) === isSettled),
+      );
+      const finish = async (group: Entry[]) =>
+        this.#ends(
+          sender,
+          group,
+          await sender.settle(group, [], deadline),
+          true,
+          undefined,
+          deadline,
+        );
+      const ends = (await Promise.all(groups.map(finish)))
+        .flat()
+        .sort((a, b) => Number(a.entry.payment.seq - b.entry.payment.seq));
 
       // Nothing is noted as reported before all are known, so that a kill during the wait loses none.
       const taken = await report(sender, ends, "finishPayments");
-      return ends.filter((end) => !taken.has(end)).map(({ entry, result }) => ({ open: openOf(entry, network.address_prefix), ...eitherOf(result) }));
+      return ends
+        .filter((end) => !taken.has(end))
+        .map(({ entry, result }) => ({
+          open: openOf(entry, network.address_prefix),
+          ...eitherOf(result),
+        }));
     } finally {
       await Promise.all(claims.map((release) => release()));
     }
@@ -296,14 +341,27 @@ export class Wallet {
     if (wait === "final") return payment;
     const deadline = new Deadline(options);
     if (isObject(addressBytes(payment.payee))) {
-      const result = withReply(payment, await fetchReply(this.#connection, await this.#connection.network(deadline), payment, deadline));
+      const result = withReply(
+        payment,
+        await fetchReply(
+          this.#connection,
+          await this.#connection.network(deadline),
+          payment,
+          deadline,
+        ),
+      );
       if (result instanceof SmtError) throw result;
       return result;
     }
     // The answer to the same bytes is the stage that they have reached.
     const attempt = async () => {
-      const { id, stage } = await this.#connection.call("smt_submitTransaction", { payment: payment.bytes, wait }, deadline);
-      if (id !== payment.id || !REACHED[wait].includes(stage)) throw badReply(`it does not say that the payment is ${wait}`);
+      const { id, stage } = await this.#connection.call(
+        "smt_submitTransaction",
+        { payment: payment.bytes, wait },
+        deadline,
+      );
+      if (id !== payment.id || !REACHED[wait].includes(stage))
+        throw badReply(`it does not say that the payment is ${wait}`);
     };
     await this.#connection.repeat(() => attempt().catch(distrust), deadline);
     return { ...payment, stage: wait };
@@ -311,15 +369,24 @@ export class Wallet {
 
   /** Fetches and verifies the receipt of any final payment. Returns it in hex, for `verifyReceipt` or `smt-node receipt verify`. */
   async receipt(id: string, options?: WaitOptions): Promise<string> {
-    if (!isHex(id) || id.length !== 64) throw new SmtError("invalid_value", "the id of a payment has 64 hex digits");
+    if (!isHex(id) || id.length !== 64)
+      throw new SmtError("invalid_value", "the id of a payment has 64 hex digits");
     const deadline = new Deadline(options);
     const { network } = await this.#open(deadline);
     const attempt = async () => {
-      const paid = network.verifyReceipt((await this.#connection.call("smt_getReceipt", { id }, deadline)).receipt);
+      const paid = network.verifyReceipt(
+        (await this.#connection.call("smt_getReceipt", { id }, deadline)).receipt,
+      );
       if (paid.id !== id.toLowerCase()) throw badReply("the receipt is of another payment");
       return paid.receipt;
     };
-    return this.#connection.repeat(() => attempt().catch((error) => (isKind(error, "bad_receipt") ? distrust(error) : Promise.reject(error))), deadline);
+    return this.#connection.repeat(
+      () =>
+        attempt().catch((error) =>
+          isKind(error, "bad_receipt") ? distrust(error) : Promise.reject(error),
+        ),
+      deadline,
+    );
   }
 
   /** `Connection.history` of this wallet's address. */
@@ -336,7 +403,11 @@ export class Wallet {
   async faucet(amount?: bigint, options?: WaitOptions): Promise<void> {
     if (amount !== undefined) t.u64.write(amount, "");
     const deadline = new Deadline(options);
-    await this.#connection.call("smt_faucet", { address: await this.address(deadline), amount: amount?.toString() }, deadline);
+    await this.#connection.call(
+      "smt_faucet",
+      { address: await this.address(deadline), amount: amount?.toString() },
+      deadline,
+    );
   }
 
   /** Buys gas for `amount`, for an object or a key. It is a payment to a registry, and fails as `pay` does. */
@@ -349,11 +420,17 @@ export class Wallet {
     return this.#buy(holder, amount, "", options);
   }
 
-  async #buy(holder: Address, amount: bigint, goods: string, options: BuyOptions = {}): Promise<Payment> {
+  async #buy(
+    holder: Address,
+    amount: bigint,
+    goods: string,
+    options: BuyOptions = {},
+  ): Promise<Payment> {
     const deadline = new Deadline(options);
     const { address_prefix } = await this.#connection.network(deadline);
     const bytes = addressBytes(holder, address_prefix);
-    const near = options.near === undefined ? undefined : addressBytes(options.near, address_prefix);
+    const near =
+      options.near === undefined ? undefined : addressBytes(options.near, address_prefix);
     const registry = await findRegistry(this.#connection, deadline, isObject(bytes) ? bytes : near);
     const memo = addressText(bytes, address_prefix).slice(address_prefix.length + 1) + goods;
     return this.pay(registry, amount, { memo, timeout: deadline.leftMs, signal: deadline.signal });
@@ -366,34 +443,57 @@ export class Wallet {
 
   /** Refuses a payee of another network, and the payer itself. */
   #checkPayee(payee: Address, prefix: string): void {
-    if (equalBytes(addressBytes(payee, prefix), this.#account)) throw new SmtError("self_payment", "payer and payee are one account");
+    if (equalBytes(addressBytes(payee, prefix), this.#account))
+      throw new SmtError("self_payment", "payer and payee are one account");
   }
 
   /** Checks the form of each payout. */
   #requests(payouts: readonly Payout[], prefix: string): Requests {
-    if (!Array.isArray(payouts)) throw new SmtError("invalid_value", "`payMany` takes an array of payouts");
+    if (!Array.isArray(payouts))
+      throw new SmtError("invalid_value", "`payMany` takes an array of payouts");
     const requests: Requests = new Map();
     for (const [index, payout] of (payouts as (Payout | undefined)[]).entries()) {
       try {
-        if (payout?.idempotencyKey === undefined) throw new SmtError("invalid_value", "it needs an `idempotencyKey`");
+        if (payout?.idempotencyKey === undefined)
+          throw new SmtError("invalid_value", "it needs an `idempotencyKey`");
         const { payee, amount, memo, idempotencyKey: key } = payout;
-        if (requests.has(key)) throw new SmtError("invalid_value", "an earlier payout has the same idempotency key");
+        if (requests.has(key))
+          throw new SmtError("invalid_value", "an earlier payout has the same idempotency key");
         requests.set(key, termsOf(payee, amount, memo, key));
         this.#checkPayee(payee, prefix);
       } catch (error) {
-        throw error instanceof SmtError ? new SmtError(error.kind, `payout ${index}: ${error.message}`, false, { index: String(index) }) : error;
+        throw error instanceof SmtError
+          ? new SmtError(error.kind, `payout ${index}: ${error.message}`, false, {
+              index: String(index),
+            })
+          : error;
       }
     }
     return requests;
   }
 
   /** Gets a result for each request. An error concerns those that have none, and for which nothing was signed that can be paid. */
-  async #run(sender: Sender, requests: Requests, wait: Stage | undefined, periodMs: number, deadline: Deadline, progress: Progress): Promise<void> {
+  async #run(
+    sender: Sender,
+    requests: Requests,
+    wait: Stage | undefined,
+    periodMs: number,
+    deadline: Deadline,
+    progress: Progress,
+  ): Promise<void> {
     const footing: Footing = { isCurrent: false };
-    for (const left = new Map(requests); left.size > 0; ) {
-      const { entries, replayed, release, settled } = await this.#send(sender, left, footing, periodMs, deadline);
+    for (const left = new Map(requests); left.size > 0;) {
+      const { entries, replayed, release, settled } = await this.#send(
+        sender,
+        left,
+        footing,
+        periodMs,
+        deadline,
+      );
       progress.owesResults ||= !replayed;
-      footing.isCurrent = (footing.isCurrent || !replayed) && entries.every((entry) => isPaid(settled.outcomes.get(entry)));
+      footing.isCurrent =
+        (footing.isCurrent || !replayed) &&
+        entries.every((entry) => isPaid(settled.outcomes.get(entry)));
       try {
         const ends = await this.#ends(sender, entries, settled, replayed, wait, deadline);
         const taken = await report(sender, ends, "pay");
@@ -404,7 +504,8 @@ export class Wallet {
           if (taken.has(end)) {
             // Only where tabs have no locks. If an equal call has taken this payment for its own, this call is still owed one.
             if ((await sender.log.reporter(entry)) === "pay") continue;
-            if (outcome !== VOID && !(result instanceof SmtError && result.refused)) result = paid(outcome!, "`finishPayments` has returned it");
+            if (outcome !== VOID && !(result instanceof SmtError && result.refused))
+              result = paid(outcome!, "`finishPayments` has returned it");
           }
           progress.owesResults ||= end.isClosedHere ?? false;
           progress.results.set(entry.key, result);
@@ -417,7 +518,13 @@ export class Wallet {
   }
 
   /** Finds the payments of some requests, or else signs some, and gets their outcomes. The caller ends the claim. */
-  async #send(sender: Sender, requests: Requests, footing: Footing, periodMs: number, deadline: Deadline): Promise<Chosen & { settled: Settled }> {
+  async #send(
+    sender: Sender,
+    requests: Requests,
+    footing: Footing,
+    periodMs: number,
+    deadline: Deadline,
+  ): Promise<Chosen & { settled: Settled }> {
     const { log } = sender;
     const settle = async (chosen: Chosen) => {
       try {
@@ -429,18 +536,30 @@ export class Wallet {
         return { ...chosen, settled: { outcomes: new Map(), cause } };
       }
     };
-    const known = !requests.has(undefined) && (await this.#earlier(sender, await log.last(), requests));
+    const known =
+      !requests.has(undefined) && (await this.#earlier(sender, await log.last(), requests));
     if (known) return settle(known);
     const choose = () => this.#choose(sender, requests, footing, periodMs, deadline);
-    return this.#inLine(sender, deadline, async () => settle(await this.#inTurn(sender, deadline, choose)));
+    return this.#inLine(sender, deadline, async () =>
+      settle(await this.#inTurn(sender, deadline, choose)),
+    );
   }
 
   /** Fails as a run would before it signs, but for any number of requests with keys. It signs nothing. */
   #check(sender: Sender, requests: Requests, periodMs: number, deadline: Deadline): Promise<void> {
     const check = async () => {
       const last = await sender.log.last();
-      for (const { key } of (await this.#earlier(sender, last, requests))?.entries ?? []) requests.delete(key);
-      if (requests.size > 0) await this.#plan(sender, last, await sender.prepare(last, deadline), requests, periodMs, deadline);
+      for (const { key } of (await this.#earlier(sender, last, requests))?.entries ?? [])
+        requests.delete(key);
+      if (requests.size > 0)
+        await this.#plan(
+          sender,
+          last,
+          await sender.prepare(last, deadline),
+          requests,
+          periodMs,
+          deadline,
+        );
     };
     return this.#inLine(sender, deadline, () => this.#inTurn(sender, deadline, check));
   }
@@ -454,20 +573,29 @@ export class Wallet {
     lines.set(this.#connection, payers);
     const before = payers.get(address) ?? Promise.resolve();
     const done = this.#connection.until(before, deadline).then(work);
-    const end = Promise.allSettled([before, done]).then(() => void (payers.get(address) === end && payers.delete(address)));
+    const end = Promise.allSettled([before, done]).then(
+      () => void (payers.get(address) === end && payers.delete(address)),
+    );
     payers.set(address, end);
     return done;
   }
 
   /** The earlier payments that some of the requests continue, if there are any. */
-  async #earlier({ log }: Sender, last: Run | undefined, requests: Requests): Promise<Chosen | undefined> {
+  async #earlier(
+    { log }: Sender,
+    last: Run | undefined,
+    requests: Requests,
+  ): Promise<Chosen | undefined> {
     const terms = requests.get(undefined);
     if (!terms) {
       const entries = await log.withKeys([...requests.keys()] as string[], last);
       for (const entry of entries) checkTerms(entry, requests);
       // What else is open under these keys is void, and this call replaces it.
       const live = new Set(entries.map(({ key }) => key));
-      await log.report((await log.open(last)).filter(({ key }) => requests.has(key) && !live.has(key)), "pay");
+      await log.report(
+        (await log.open(last)).filter(({ key }) => requests.has(key) && !live.has(key)),
+        "pay",
+      );
       return entries.length > 0 ? { entries, replayed: true } : undefined;
     }
     for (const entry of await log.open(last)) {
@@ -478,11 +606,28 @@ export class Wallet {
   }
 
   /** Returns the nonces of the requests' keys, and the payments that other devices have made with them. The account must afford all others. */
-  async #plan(sender: Sender, last: Run | undefined, { balance, nextSeq }: Account, requests: Requests, periodMs: number, deadline: Deadline) {
+  async #plan(
+    sender: Sender,
+    last: Run | undefined,
+    { balance, nextSeq }: Account,
+    requests: Requests,
+    periodMs: number,
+    deadline: Deadline,
+  ) {
     await checkAncestors(sender, requests, nextSeq);
     const nonces = new Map<string | undefined, Uint8Array>();
-    for (const key of requests.keys()) if (key !== undefined) nonces.set(key, nonceOf(this.#publicKey, key));
-    const searched = nonces.size > 0 && periodMs > 0 && (await sender.search(last, nextSeq, [...nonces.values()].map(bytesToHex), periodMs, deadline));
+    for (const key of requests.keys())
+      if (key !== undefined) nonces.set(key, nonceOf(this.#publicKey, key));
+    const searched =
+      nonces.size > 0 &&
+      periodMs > 0 &&
+      (await sender.search(
+        last,
+        nextSeq,
+        [...nonces.values()].map(bytesToHex),
+        periodMs,
+        deadline,
+      ));
     let [found, count, amount] = [[] as (Found & Keyed)[], 0n, 0n];
     for (const [key, terms] of requests) {
       const made = searched && searched.get(bytesToHex(nonces.get(key)!));
@@ -492,12 +637,21 @@ export class Wallet {
     for (const made of found) checkTerms(made, requests);
     const fees = count * sender.network.fee;
     if (balance >= amount + fees) return { nonces, found };
-    const needs = count === 1n ? `the payment needs ${amount} and a fee of` : `the ${count} payments need ${amount} and fees of`;
+    const needs =
+      count === 1n
+        ? `the payment needs ${amount} and a fee of`
+        : `the ${count} payments need ${amount} and fees of`;
     throw new SmtError("insufficient_funds", `the account has ${balance}, ${needs} ${fees}`);
   }
 
   /** Continues the earlier payments of some requests, or else signs and stores a new one for the first, or for each if a run is safe. */
-  async #choose(sender: Sender, requests: Requests, footing: Footing, periodMs: number, deadline: Deadline): Promise<Chosen> {
+  async #choose(
+    sender: Sender,
+    requests: Requests,
+    footing: Footing,
+    periodMs: number,
+    deadline: Deadline,
+  ): Promise<Chosen> {
     const { log, network } = sender;
     for (;;) {
       const last = await log.last();
@@ -506,22 +660,47 @@ export class Wallet {
 
       const account = await sender.prepare(last, deadline);
       if ((await log.last())?.number !== last?.number) continue;
-      const { nonces, found } = await this.#plan(sender, last, account, requests, periodMs, deadline);
+      const { nonces, found } = await this.#plan(
+        sender,
+        last,
+        account,
+        requests,
+        periodMs,
+        deadline,
+      );
       const before = last?.entries.at(-1);
-      footing.isCurrent &&= before?.payment.seq === account.nextSeq - 1n && isPaid((await log.outcomes([before])).get(before));
+      footing.isCurrent &&=
+        before?.payment.seq === account.nextSeq - 1n &&
+        isPaid((await log.outcomes([before])).get(before));
       if (found.length > 0) return { entries: await log.adopt(found), replayed: true };
-      const isRun = footing.isCurrent && requests.size > 1 && (await sender.isRecentlyUnused(account.nextSeq, deadline));
+      const isRun =
+        footing.isCurrent &&
+        requests.size > 1 &&
+        (await sender.isRecentlyUnused(account.nextSeq, deadline));
       const sign = async () => {
         const signed: Keyed[] = [];
         for (const [key, terms] of [...requests].slice(0, isRun ? RUN_MAX : 1)) {
           deadline.check();
-          const record = paymentRecord(network.network, this.#publicKey, account.nextSeq + BigInt(signed.length), terms, nonces.get(key));
-          signed.push({ payment: readPayment(new Reader(await signRecord(this.#signer, PAYMENT_CONTEXT, record))), key });
+          const record = paymentRecord(
+            network.network,
+            this.#publicKey,
+            account.nextSeq + BigInt(signed.length),
+            terms,
+            nonces.get(key),
+          );
+          signed.push({
+            payment: readPayment(
+              new Reader(await signRecord(this.#signer, PAYMENT_CONTEXT, record)),
+            ),
+            key,
+          });
         }
         return signed;
       };
       const signed = await this.#connection.until(sign(), deadline);
-      const run = runOf(last ? last.number + 1 : 0, signed, [...new Set((await log.open(last)).map(({ number }) => number))]);
+      const run = runOf(last ? last.number + 1 : 0, signed, [
+        ...new Set((await log.open(last)).map(({ number }) => number)),
+      ]);
 
       const { entries } = run;
       const release = requests.has(undefined) ? await log.claim(entries[0]!) : undefined;
@@ -531,7 +710,13 @@ export class Wallet {
         if (isStored) return { entries, replayed: false, release };
       } catch (cause) {
         // A write that has failed may have stored them, and a later call would send them then.
-        if (await log.last().then((found) => found?.number === last?.number, () => false)) throw cause;
+        if (
+          await log.last().then(
+            (found) => found?.number === last?.number,
+            () => false,
+          )
+        )
+          throw cause;
         return { entries, replayed: false, cause };
       } finally {
         if (!isStored) await release?.();
@@ -540,18 +725,42 @@ export class Wallet {
   }
 
   /** What the caller gets for each entry once it has reached `wait`, or else its usual stage. */
-  async #ends(sender: Sender, entries: Entry[], { outcomes, cause }: Settled, replayed: boolean, wait: Stage | undefined, deadline: Deadline): Promise<End[]> {
+  async #ends(
+    sender: Sender,
+    entries: Entry[],
+    { outcomes, cause }: Settled,
+    replayed: boolean,
+    wait: Stage | undefined,
+    deadline: Deadline,
+  ): Promise<End[]> {
     const ends = entries.map((entry): End => {
       const outcome = outcomes.get(entry);
-      return { entry, outcome, result: !outcome ? unknown(entry, cause) : outcome === VOID ? voided(entry) : paymentOf(entry, outcome, replayed) };
+      return {
+        entry,
+        outcome,
+        result: !outcome
+          ? unknown(entry, cause)
+          : outcome === VOID
+            ? voided(entry)
+            : paymentOf(entry, outcome, replayed),
+      };
     });
     // An object may still refuse a payment that is final.
-    const stageOf = ({ entry }: End) => wait ?? (isObject(entry.payment.payee) ? "credited" : "final");
-    const waiting = ends.filter((end) => !(end.result instanceof SmtError) && stageOf(end) !== "final");
+    const stageOf = ({ entry }: End) =>
+      wait ?? (isObject(entry.payment.payee) ? "credited" : "final");
+    const waiting = ends.filter(
+      (end) => !(end.result instanceof SmtError) && stageOf(end) !== "final",
+    );
     const work = async () => {
-      for (let end; (end = waiting.pop()); ) {
+      for (let end; (end = waiting.pop());) {
         try {
-          end.result = await this.#await(sender, end.entry, end.result as Payment, stageOf(end), deadline);
+          end.result = await this.#await(
+            sender,
+            end.entry,
+            end.result as Payment,
+            stageOf(end),
+            deadline,
+          );
         } catch (error) {
           [end.result, end.outcome] = [unknown(end.entry, error), undefined];
         }
@@ -562,24 +771,48 @@ export class Wallet {
   }
 
   /** The payment once it has reached a stage after `final`, the error `paid`, or an object's refusal. It throws if the payment must stay open. */
-  async #await(sender: Sender, entry: Entry, payment: Payment, wait: Stage, deadline: Deadline): Promise<Payment | SmtError> {
-    if (isObject(entry.payment.payee)) return withReply(payment, await sender.reply(entry, payment, deadline));
-    return this.reach(payment, wait, deadline).catch(({ message }) => paid(payment, `waiting until it is ${wait} has failed: ${message}`));
+  async #await(
+    sender: Sender,
+    entry: Entry,
+    payment: Payment,
+    wait: Stage,
+    deadline: Deadline,
+  ): Promise<Payment | SmtError> {
+    if (isObject(entry.payment.payee))
+      return withReply(payment, await sender.reply(entry, payment, deadline));
+    return this.reach(payment, wait, deadline).catch(({ message }) =>
+      paid(payment, `waiting until it is ${wait} has failed: ${message}`),
+    );
   }
 }
 
 /** Refuses what a node would refuse for its form, because a signed payment stays open until a proof ends it. */
-function termsOf(payee: Address, amount: bigint, given: PayOptions["memo"] = "", key?: string): Terms {
+function termsOf(
+  payee: Address,
+  amount: bigint,
+  given: PayOptions["memo"] = "",
+  key?: string,
+): Terms {
   const address = addressBytes(payee);
   t.u64.write(amount, "");
   if (amount === 0n) throw new SmtError("amount_zero", "the amount is 0");
-  if (typeof given !== "string" && !isBytes(given)) throw new SmtError("invalid_value", "a memo is a text or a Uint8Array");
+  if (typeof given !== "string" && !isBytes(given))
+    throw new SmtError("invalid_value", "a memo is a text or a Uint8Array");
   const memo = typeof given === "string" ? utf8ToBytes(given) : Uint8Array.from(given);
   const bytesMax = memoBytesMax(address, memo);
-  if (memo.length > bytesMax) throw new SmtError("memo_too_long", `a memo has at most ${bytesMax} bytes, not ${memo.length}`);
+  if (memo.length > bytesMax)
+    throw new SmtError("memo_too_long", `a memo has at most ${bytesMax} bytes, not ${memo.length}`);
   // Keys that differ only in lone surrogates would have the same bytes.
-  const isKey = typeof key === "string" && key !== "" && utf8ToBytes(key).length <= KEY_BYTES_MAX && !/\p{Surrogate}/u.test(key);
-  if (key !== undefined && !isKey) throw new SmtError("invalid_value", `an idempotency key is a text of 1 to ${KEY_BYTES_MAX} bytes`);
+  const isKey =
+    typeof key === "string" &&
+    key !== "" &&
+    utf8ToBytes(key).length <= KEY_BYTES_MAX &&
+    !/\p{Surrogate}/u.test(key);
+  if (key !== undefined && !isKey)
+    throw new SmtError(
+      "invalid_value",
+      `an idempotency key is a text of 1 to ${KEY_BYTES_MAX} bytes`,
+    );
   return { payee: address, amount, memo };
 }
 
@@ -587,7 +820,10 @@ function termsOf(payee: Address, amount: bigint, given: PayOptions["memo"] = "",
 async function report({ log }: Sender, ends: End[], by: Reporter): Promise<Set<End>> {
   const closing = ends.filter(({ outcome }) => outcome);
   try {
-    const firsts = await log.report(closing.map(({ entry }) => entry), by);
+    const firsts = await log.report(
+      closing.map(({ entry }) => entry),
+      by,
+    );
     for (const end of closing) end.isClosedHere = firsts.has(end.entry);
     return new Set(closing.filter(({ entry }) => entry.key === undefined && !firsts.has(entry)));
   } catch (error) {
@@ -597,24 +833,39 @@ async function report({ log }: Sender, ends: End[], by: Reporter): Promise<Set<E
 }
 
 function checkOptions(options: object, advice: string): void {
-  if (typeof options !== "object" || options === null || isBytes(options)) throw new SmtError("invalid_value", advice);
+  if (typeof options !== "object" || options === null || isBytes(options))
+    throw new SmtError("invalid_value", advice);
 }
 
 function periodOf({ idempotencyPeriod: periodMs = IDEMPOTENCY_PERIOD_MS }: PayManyOptions): number {
-  if (typeof periodMs !== "number" || !(periodMs >= 0)) throw new SmtError("invalid_value", "an idempotency period is a number of milliseconds, and not negative");
+  if (typeof periodMs !== "number" || !(periodMs >= 0))
+    throw new SmtError(
+      "invalid_value",
+      "an idempotency period is a number of milliseconds, and not negative",
+    );
   return periodMs;
 }
 
-const isPaid = (outcome?: FinalPayment | string): boolean => outcome !== undefined && outcome !== VOID;
+const isPaid = (outcome?: FinalPayment | string): boolean =>
+  outcome !== undefined && outcome !== VOID;
 
-const eitherOf = (result: Payment | SmtError): PayoutResult => (result instanceof SmtError ? { error: result } : { payment: result });
+const eitherOf = (result: Payment | SmtError): PayoutResult =>
+  result instanceof SmtError ? { error: result } : { payment: result };
 
 function checkStage(wait: Stage): void {
-  if (!Object.hasOwn(REACHED, wait)) throw new SmtError("invalid_value", 'the stage to wait for is "final", "snapshotted" or "credited"');
+  if (!Object.hasOwn(REACHED, wait))
+    throw new SmtError(
+      "invalid_value",
+      'the stage to wait for is "final", "snapshotted" or "credited"',
+    );
 }
 
 /** Refuses a request that was signed before a restart of the network, unless its seq was still free then. */
-async function checkAncestors({ log, ancestors }: Sender, requests: Requests, nextSeq: bigint): Promise<void> {
+async function checkAncestors(
+  { log, ancestors }: Sender,
+  requests: Requests,
+  nextSeq: bigint,
+): Promise<void> {
   for (const old of ancestors) {
     const [last, terms] = [await old.last(), requests.get(undefined)];
     const entries = terms
@@ -625,7 +876,9 @@ async function checkAncestors({ log, ancestors }: Sender, requests: Requests, ne
       const { seq, id } = entry.payment;
       if (outcomes.get(entry) === VOID || nextSeq <= seq || (await log.isPaid(seq))) continue;
       if (terms) await old.report([entry], "pay");
-      const advice = terms ? "Repeating the request makes a second payment" : `Use another idempotency key than "${entry.key}" for another payment`;
+      const advice = terms
+        ? "Repeating the request makes a second payment"
+        : `Use another idempotency key than "${entry.key}" for another payment`;
       const message =
         `this request was signed as payment ${id} before the network's restart, and its seq ${seq} is used. So it may be paid. The ` +
         `restart's report and the old network's archive show whether it is. ${advice}; nothing was signed`;
@@ -639,14 +892,30 @@ const hasTerms = ({ payment }: Keyed, { payee, amount, memo }: Terms) =>
 
 const keyOf = ({ key }: Entry) => (key === undefined ? {} : { idempotencyKey: key });
 
-const detailsOf = ({ payment, key }: Keyed) => ({ id: bytesToHex(payment.id), ...(key !== undefined && { idempotency_key: key }) });
+const detailsOf = ({ payment, key }: Keyed) => ({
+  id: bytesToHex(payment.id),
+  ...(key !== undefined && { idempotency_key: key }),
+});
 
-const paymentOf = (entry: Entry, proven: FinalPayment, replayed: boolean): Payment =>
-  ({ ...proven, stage: "final", bytes: bytesToHex(entry.payment.bytes), ...keyOf(entry), replayed });
+const paymentOf = (entry: Entry, proven: FinalPayment, replayed: boolean): Payment => ({
+  ...proven,
+  stage: "final",
+  bytes: bytesToHex(entry.payment.bytes),
+  ...keyOf(entry),
+  replayed,
+});
 
 function openOf(entry: Entry, prefix: string): OpenPayment {
   const { id, seq, payee, amount, memo } = entry.payment;
-  return { id: bytesToHex(id), seq, payee: addressText(payee, prefix), amount, memo, memoText: memoTextOf(memo), ...keyOf(entry) };
+  return {
+    id: bytesToHex(id),
+    seq,
+    payee: addressText(payee, prefix),
+    amount,
+    memo,
+    memoText: memoTextOf(memo),
+    ...keyOf(entry),
+  };
 }
 
 function unknown(entry: Entry, cause: unknown): SmtError {
@@ -657,12 +926,24 @@ function unknown(entry: Entry, cause: unknown): SmtError {
 
 function checkTerms(entry: Keyed, requests: Requests): void {
   if (hasTerms(entry, requests.get(entry.key)!)) return;
-  throw new SmtError("idempotency_mismatch", "this idempotency key belongs to a payment with another payee, amount or memo", false, detailsOf(entry));
+  throw new SmtError(
+    "idempotency_mismatch",
+    "this idempotency key belongs to a payment with another payee, amount or memo",
+    false,
+    detailsOf(entry),
+  );
 }
 
 function voided(entry: Entry): SmtError {
-  const advice = entry.key === undefined ? "" : "; to pay, call `pay` again with the same idempotency key";
-  return new SmtError("void", `nothing was paid, because the key has signed something else at seq ${entry.payment.seq}${advice}`, false, detailsOf(entry));
+  const advice =
+    entry.key === undefined ? "" : "; to pay, call `pay` again with the same idempotency key";
+  return new SmtError(
+    "void",
+    `nothing was paid, because the key has signed something else at seq ${entry.payment.seq}${advice}`,
+    false,
+    detailsOf(entry),
+  );
 }
 
-const paid = ({ id }: FinalPayment, why: string) => new SmtError("paid", `the payment is final, so do not repeat it; ${why}`, false, { id }, "final");
+const paid = ({ id }: FinalPayment, why: string) =>
+  new SmtError("paid", `the payment is final, so do not repeat it; ${why}`, false, { id }, "final");

@@ -15,20 +15,37 @@ const USE = `(async () => {
   return { publicKey: [...key.publicKey], signature: [...(await key.sign(new Uint8Array(32)))], exported };
 })()`;
 
-test("tabs share a browser's key, which outlasts a reload and cannot be exported", { skip: skipBrowser }, async (context) => {
-  const server = createServer(({ url }, response) => {
-    if (url === "/smt-client.js") response.setHeader("content-type", "text/javascript").end(readFileSync("dist/smt-client.js"));
-    else response.setHeader("content-type", "text/html").end();
-  });
-  context.after(() => server.close());
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  await browse(async (browser) => {
-    const profile = await browser.newContext();
-    const tabs = [await profile.newPage(), await profile.newPage()];
-    for (const tab of tabs) await tab.goto(`http://127.0.0.1:${(server.address() as { port: number }).port}/`);
-    const [first, second] = await Promise.all(tabs.map((tab) => tab.evaluate<any>(USE)));
-    await tabs[0]!.reload();
-    assert.deepEqual([second, await tabs[0]!.evaluate(USE), first.exported], [first, first, false]);
-    assert.ok(ed25519.verify(Uint8Array.from(first.signature), new Uint8Array(32), Uint8Array.from(first.publicKey)));
-  });
-});
+test(
+  "tabs share a browser's key, which outlasts a reload and cannot be exported",
+  { skip: skipBrowser },
+  async (context) => {
+    const server = createServer(({ url }, response) => {
+      if (url === "/smt-client.js")
+        response
+          .setHeader("content-type", "text/javascript")
+          .end(readFileSync("dist/smt-client.js"));
+      else response.setHeader("content-type", "text/html").end();
+    });
+    context.after(() => server.close());
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    await browse(async (browser) => {
+      const profile = await browser.newContext();
+      const tabs = [await profile.newPage(), await profile.newPage()];
+      for (const tab of tabs)
+        await tab.goto(`http://127.0.0.1:${(server.address() as { port: number }).port}/`);
+      const [first, second] = await Promise.all(tabs.map((tab) => tab.evaluate<any>(USE)));
+      await tabs[0]!.reload();
+      assert.deepEqual(
+        [second, await tabs[0]!.evaluate(USE), first.exported],
+        [first, first, false],
+      );
+      assert.ok(
+        ed25519.verify(
+          Uint8Array.from(first.signature),
+          new Uint8Array(32),
+          Uint8Array.from(first.publicKey),
+        ),
+      );
+    });
+  },
+);

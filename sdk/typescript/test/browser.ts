@@ -18,8 +18,13 @@ after(() => launched?.close());
 
 /** Lends a test the browser, without pages or stored data. The tests of a file share one, because Chromium is slow to start. */
 export async function browse(use: (browser: Browser) => Promise<void>) {
-  const browser = (launched ??= await chromium.launch({ executablePath: found[0]!, args: ["--no-sandbox"] }));
-  await use(browser).finally(() => Promise.all(browser.contexts().map((context) => context.close())));
+  const browser = (launched ??= await chromium.launch({
+    executablePath: found[0]!,
+    args: ["--no-sandbox"],
+  }));
+  await use(browser).finally(() =>
+    Promise.all(browser.contexts().map((context) => context.close())),
+  );
 }
 
 /** Opens a page in two tabs. Errors that they do not catch fail the test. */
@@ -32,7 +37,9 @@ export async function tabs(url: string, use: (ann: Page, bob: Page) => Promise<v
       tab.on("pageerror", (error) => errors.push(error.message));
       tab.setDefaultTimeout(20_000);
       await tab.goto(url);
-      await tab.waitForSelector("#status:has-text('connected'), #offline[hidden]", { state: "attached" });
+      await tab.waitForSelector("#status:has-text('connected'), #offline[hidden]", {
+        state: "attached",
+      });
     }
     await use(...both);
     assert.deepEqual(errors, []);
@@ -41,4 +48,7 @@ export async function tabs(url: string, use: (ann: Page, bob: Page) => Promise<v
 
 /** Waits until the element with this id has the text. */
 export const shows = (tab: Page, id: string, text: string) =>
-  tab.waitForFunction(([id, text]) => document.getElementById(id!)?.textContent?.includes(text!), [id, text]);
+  tab.waitForFunction(
+    ([id, text]) => document.getElementById(id!)?.textContent?.includes(text!),
+    [id, text],
+  );

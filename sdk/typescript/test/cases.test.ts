@@ -10,7 +10,15 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { shardOf } from "../src/committee.js";
 import { addressBytes, addressText, Key } from "../src/index.js";
 import { command, EXAMPLES, launch, publish, skip, skipCompiler, skipPython } from "./dev.js";
-import { ask, type Call, Endpoint, type Line, readOperation, readPayment, type Reply } from "./endpoint.js";
+import {
+  ask,
+  type Call,
+  Endpoint,
+  type Line,
+  readOperation,
+  readPayment,
+  type Reply,
+} from "./endpoint.js";
 import { loot, type Loot, plans } from "./lies.js";
 import { type Language, LANGUAGES, type Outcome, prepare, Runner, type Step } from "./runner.js";
 import { refuse } from "./stand-in.js";
@@ -61,7 +69,16 @@ const meetings = new Map<string, Set<Language>>();
 let network: Awaited<ReturnType<typeof launch>>;
 let restarts = 0;
 
-const boot = async (...flags: string[]) => (network = await launch("--shards", "3", "--state", `${FOLDER}/state`, "--archive", ARCHIVE, ...flags));
+const boot = async (...flags: string[]) =>
+  (network = await launch(
+    "--shards",
+    "3",
+    "--state",
+    `${FOLDER}/state`,
+    "--archive",
+    ARCHIVE,
+    ...flags,
+  ));
 
 /** Whether all clients have come to this place. */
 function meet(language: Language, place: string): boolean {
@@ -90,7 +107,12 @@ function change(value: any, changes: object) {
 /** Whether `found` is `wanted`, where a record may have more fields than those wanted. */
 function fits(found: any, wanted: any): boolean {
   if (typeof wanted !== "object" || wanted === null) return found === wanted;
-  if (typeof found !== "object" || found === null || (Array.isArray(wanted) && found.length !== wanted.length)) return false;
+  if (
+    typeof found !== "object" ||
+    found === null ||
+    (Array.isArray(wanted) && found.length !== wanted.length)
+  )
+    return false;
   return Object.keys(wanted).every((name) => fits(found[name], wanted[name]));
 }
 
@@ -98,7 +120,9 @@ function fits(found: any, wanted: any): boolean {
 function keyApart(object: string): { secret: string; address: string } {
   const key = Key.make();
   const address = key.address("smtdev");
-  return shardOf(addressBytes(address), 1) === shardOf(addressBytes(object), 1) ? keyApart(object) : { secret: key.export(), address };
+  return shardOf(addressBytes(address), 1) === shardOf(addressBytes(object), 1)
+    ? keyApart(object)
+    : { secret: key.export(), address };
 }
 
 /** One client on its way through the cases. */
@@ -123,10 +147,30 @@ class Client {
   #read = { arguments: "", after: "", read: "" };
   #changed = Infinity;
 
-  constructor(readonly language: Language, object: string, genesis: string, loot: Loot) {
+  constructor(
+    readonly language: Language,
+    object: string,
+    genesis: string,
+    loot: Loot,
+  ) {
     const [self, payee] = [this.#key, Key.make()].map((key) => key.address("smtdev"));
-    this.#values = { object, genesis, self, payee, buyer: keyApart(object), nowhere: NOWHERE, module: MODULE, sampler: SAMPLER, loot };
-    Object.assign(this.#values, { language, devices: keyApart(object), employer: keyApart(object), ...SHARED });
+    this.#values = {
+      object,
+      genesis,
+      self,
+      payee,
+      buyer: keyApart(object),
+      nowhere: NOWHERE,
+      module: MODULE,
+      sampler: SAMPLER,
+      loot,
+    };
+    Object.assign(this.#values, {
+      language,
+      devices: keyApart(object),
+      employer: keyApart(object),
+      ...SHARED,
+    });
     this.#plans = plans(loot);
     this.runner = new Runner(language, `${FOLDER}/${language}`);
     this.endpoint.answer = (call) => this.#answer(call);
@@ -139,14 +183,22 @@ class Client {
       const found = await this.#do(action);
       if (as) this.#values[as] = found.fails ? found.details : found.gives;
       if ([fails ?? null].flat().includes(found.fails ?? null) && fits(found, wanted)) return;
-      assert.ok(soon && Date.now() < end, `${JSON.stringify(step)} has the outcome ${JSON.stringify(found).slice(0, 2000)}`);
+      assert.ok(
+        soon && Date.now() < end,
+        `${JSON.stringify(step)} has the outcome ${JSON.stringify(found).slice(0, 2000)}`,
+      );
     }
   }
 
   /** Replaces each text like `$first.id` by that value. */
   #fill(step: Expectation): unknown {
-    const lookUp = (path: string) => path.split(".").reduce((value, name) => value[name] ?? assert.fail(`there is no $${path}`), this.#values);
-    return JSON.parse(JSON.stringify(step), (_, value) => (typeof value === "string" && value.startsWith("$") ? lookUp(value.slice(1)) : value));
+    const lookUp = (path: string) =>
+      path
+        .split(".")
+        .reduce((value, name) => value[name] ?? assert.fail(`there is no $${path}`), this.#values);
+    return JSON.parse(JSON.stringify(step), (_, value) =>
+      typeof value === "string" && value.startsWith("$") ? lookUp(value.slice(1)) : value,
+    );
   }
 
   async #do([verb, ...values]: Step): Promise<Outcome> {
@@ -160,9 +212,21 @@ class Client {
   readonly #verbs: Record<string, (...values: any[]) => unknown> = {
     connect: async ({ replicas, ...changes } = {}) => {
       // One that is dead, and one of each shard.
-      const endpoints = replicas?.map((at: number) => this.endpoint.url(at)) ?? ["ws://127.0.0.1:1", ...[1, 5, 6].map((at) => this.endpoint.url(at))];
+      const endpoints = replicas?.map((at: number) => this.endpoint.url(at)) ?? [
+        "ws://127.0.0.1:1",
+        ...[1, 5, 6].map((at) => this.endpoint.url(at)),
+      ];
       const { genesis, object } = this.#values;
-      this.#settings = { endpoints, genesis, object, secret: this.#key.export(), folder: "wallet", calls: false, signer: "key", ...changes };
+      this.#settings = {
+        endpoints,
+        genesis,
+        object,
+        secret: this.#key.export(),
+        folder: "wallet",
+        calls: false,
+        signer: "key",
+        ...changes,
+      };
       // What is still under way to the closed connection must not use up a fault.
       const earlier = [...this.endpoint.lines];
       await this.runner.get("connect", this.#settings);
@@ -194,10 +258,18 @@ class Client {
       return count <= most;
     },
     payouts: (count, amount, name) =>
-      Array.from({ length: count }, (_, at) => [addressText(randomBytes(32), "smtdev"), amount, name, `${name} ${at}`]),
+      Array.from({ length: count }, (_, at) => [
+        addressText(randomBytes(32), "smtdev"),
+        amount,
+        name,
+        `${name} ${at}`,
+      ]),
     outcomes: (results) => {
       const counts: Record<string, number> = {};
-      for (const kind of results.map(({ fails, replayed }: any) => fails ?? (replayed ? "replayed" : "new"))) counts[kind] = (counts[kind] ?? 0) + 1;
+      for (const kind of results.map(
+        ({ fails, replayed }: any) => fails ?? (replayed ? "replayed" : "new"),
+      ))
+        counts[kind] = (counts[kind] ?? 0) + 1;
       return counts;
     },
     logins: () => {
@@ -205,17 +277,35 @@ class Client {
       this.#logins = this.endpoint.logins.size;
       return this.#logins - before;
     },
-    wills: () => [...this.endpoint.lines].reduce((sum, line) => sum + (this.#wills.get(line) ?? 0), 0),
+    wills: () =>
+      [...this.endpoint.lines].reduce((sum, line) => sum + (this.#wills.get(line) ?? 0), 0),
     sockets: () => this.endpoint.lines.size,
     subscriptions: () => this.#subscriptions,
-    "last read": () => ({ ...this.#read, isAfterChange: Number(this.#read.after) >= this.#changed }),
+    "last read": () => ({
+      ...this.#read,
+      isAfterChange: Number(this.#read.after) >= this.#changed,
+    }),
     distinct: (list) => new Set(list.map(({ id }: { id: string }) => id)).size,
-    families: (...addresses) => new Set(addresses.map((address) => shardOf(addressBytes(address), FAMILY_TRITS))).size,
+    families: (...addresses) =>
+      new Set(addresses.map((address) => shardOf(addressBytes(address), FAMILY_TRITS))).size,
     "archived receipt": async (id) => {
       const file = `${FOLDER}/${id}.receipt`;
-      const make = () => command("archive", "receipt", ARCHIVE, id, "--genesis-hash", this.#values.genesis, "--out", file);
+      const make = () =>
+        command(
+          "archive",
+          "receipt",
+          ARCHIVE,
+          id,
+          "--genesis-hash",
+          this.#values.genesis,
+          "--out",
+          file,
+        );
       // It fails until the node has sealed the payment's epoch.
-      return make().then(() => ({ receipt: readFileSync(file).toString("hex") }), () => null);
+      return make().then(
+        () => ({ receipt: readFileSync(file).toString("hex") }),
+        () => null,
+      );
     },
     flip: (hex, place) => {
       const bytes = Buffer.from(hex, "hex");
@@ -238,7 +328,9 @@ class Client {
     this.#requests.set(call.method, (this.#requests.get(call.method) ?? 0) + 1);
     if (this.faults[0]?.on === call.method && this.faults[0].swallow) {
       const fault = this.faults[0].lasts ? this.faults[0] : this.faults.shift()!;
-      return fault.refuse ? { error: refuse(fault.refuse, fault.retryable, fault.details) } : { result: {} };
+      return fault.refuse
+        ? { error: refuse(fault.refuse, fault.retryable, fault.details) }
+        : { result: {} };
     }
     const reply: Reply | void = await this.#plans[this.#plan](call);
     if (!reply) return;
@@ -248,11 +340,19 @@ class Client {
     if (call.method === "smt_subscribe") this.#closed.delete(reply.result?.subscription);
     if (call.method === "smt_subscribe" && reply.result) this.#subscriptions++;
     if (call.method === "smt_unsubscribe" && reply.result?.removed) this.#subscriptions--;
-    const fault = this.faults[0]?.on === call.method && !reply.error?.data.retryable ? this.faults.shift() : undefined;
+    const fault =
+      this.faults[0]?.on === call.method && !reply.error?.data.retryable
+        ? this.faults.shift()
+        : undefined;
     if (fault?.cut) return call.line.cut();
     if (fault?.kill) return this.runner.kill();
     if (fault?.restart) return restart(this.language);
-    if (fault?.refuse) return { error: refuse(fault.refuse, fault.retryable, { ordinal: reply.error?.data.details?.ordinal }) };
+    if (fault?.refuse)
+      return {
+        error: refuse(fault.refuse, fault.retryable, {
+          ordinal: reply.error?.data.details?.ordinal,
+        }),
+      };
     if (fault?.change) change(reply.result, fault.change);
     return reply;
   }
@@ -267,7 +367,9 @@ class Client {
 
 const options = { skip: skip || skipCompiler, concurrency: true };
 test("the common cases", options, (context) => runCases(context, "cases", 2));
-test("the cases of applications", options, (context) => runCases(context, "applications", 0, "--closed"));
+test("the cases of applications", options, (context) =>
+  runCases(context, "applications", 0, "--closed"),
+);
 test("the cases of gas", options, (context) => runCases(context, "gas", 0, "--public-limits"));
 
 /** The flags with which a command pays for what it needs, from a new account. */
@@ -278,7 +380,12 @@ async function buyer(url: string): Promise<string[]> {
   return ["--key-file", file, "--yes"];
 }
 
-async function runCases(context: TestContext, file: string, restartsExpected: number, ...flags: string[]) {
+async function runCases(
+  context: TestContext,
+  file: string,
+  restartsExpected: number,
+  ...flags: string[]
+) {
   restarts = 0;
   rmSync(FOLDER, { recursive: true, force: true });
   const url = (await boot(...flags)).urls[0]!;
@@ -288,10 +395,15 @@ async function runCases(context: TestContext, file: string, restartsExpected: nu
   await command("object", "build", "../fixtures/sampler", "--out", SAMPLER);
   const objects = new Map<Language, string>();
   for (const language of LANGUAGES) {
-    objects.set(language, await publish("sampler", url, ...(file === "gas" ? await buyer(url) : [])));
+    objects.set(
+      language,
+      await publish("sampler", url, ...(file === "gas" ? await buyer(url) : [])),
+    );
     await prepare(language, `${FOLDER}/${language}`, objects.get(language)!, url);
   }
-  const cases: { name: string; steps: Expectation[] }[] = JSON.parse(readFileSync(`../cases/${file}.json`, "utf8"));
+  const cases: { name: string; steps: Expectation[] }[] = JSON.parse(
+    readFileSync(`../cases/${file}.json`, "utf8"),
+  );
 
   const run = async (language: Language) => {
     running.add(language);
@@ -299,7 +411,8 @@ async function runCases(context: TestContext, file: string, restartsExpected: nu
     const endpoint = await client.endpoint.listen();
     try {
       for (const { name, steps } of cases) {
-        for (const step of steps) await client.check(step).catch((error) => assert.fail(`${name}: ${error.message}`));
+        for (const step of steps)
+          await client.check(step).catch((error) => assert.fail(`${name}: ${error.message}`));
         assert.deepEqual(client.faults, [], `${name}: every fault has happened`);
       }
       await client.runner.end();
@@ -307,15 +420,34 @@ async function runCases(context: TestContext, file: string, restartsExpected: nu
       running.delete(language);
       endpoint.close();
     }
-    const signed = [...[...endpoint.payments].map(readPayment), ...[...endpoint.operations].map(readOperation)];
-    assert.ok(signed.every(({ network }) => network === genesis.network), "nothing is signed for another network");
+    const signed = [
+      ...[...endpoint.payments].map(readPayment),
+      ...[...endpoint.operations].map(readOperation),
+    ];
+    assert.ok(
+      signed.every(({ network }) => network === genesis.network),
+      "nothing is signed for another network",
+    );
     assert.equal(restarts, restartsExpected);
   };
   await Promise.all([
-    ...LANGUAGES.map((language) => context.test(language, { skip: language === "python" && skipPython }, () => run(language))),
-    context.test("the Rust runner has the sampler's client", { skip: !LANGUAGES.includes("rust") }, () => {
-      const read = (folder: string) => readFileSync(`${folder}/sampler_client.rs`, "utf8").replace(/^\/\/ Source: .*\n/m, "").trim();
-      assert.equal(read("../cases"), read(`${FOLDER}/rust`), "copy out/cases/rust/sampler_client.rs to sdk/cases, and build again");
-    }),
+    ...LANGUAGES.map((language) =>
+      context.test(language, { skip: language === "python" && skipPython }, () => run(language)),
+    ),
+    context.test(
+      "the Rust runner has the sampler's client",
+      { skip: !LANGUAGES.includes("rust") },
+      () => {
+        const read = (folder: string) =>
+          readFileSync(`${folder}/sampler_client.rs`, "utf8")
+            .replace(/^\/\/ Source: .*\n/m, "")
+            .trim();
+        assert.equal(
+          read("../cases"),
+          read(`${FOLDER}/rust`),
+          "copy out/cases/rust/sampler_client.rs to sdk/cases, and build again",
+        );
+      },
+    ),
   ]);
 }

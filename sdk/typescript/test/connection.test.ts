@@ -4,7 +4,16 @@ import { once } from "node:events";
 import { type TestContext, test } from "node:test";
 import { inspect } from "node:util";
 import { WebSocket, WebSocketServer } from "ws";
-import { addressBytes, addressText, type CallJournal, Connection, type ConnectionOptions, decode, Key, SharedObject } from "../src/index.js";
+import {
+  addressBytes,
+  addressText,
+  type CallJournal,
+  Connection,
+  type ConnectionOptions,
+  decode,
+  Key,
+  SharedObject,
+} from "../src/index.js";
 import { type Signer, type SmtError, t, type WaitOptions } from "../src/index.js";
 import { sleep } from "../src/wait.js";
 import { genesisOf, inParts } from "./genesis.js";
@@ -27,14 +36,23 @@ class Client extends SharedObject {
 
 type Answers = Parameters<typeof serve>[0];
 
-function connect(context: TestContext, urls: string[], options: ConnectionOptions = {}, signer: Signer = key) {
+function connect(
+  context: TestContext,
+  urls: string[],
+  options: ConnectionOptions = {},
+  signer: Signer = key,
+) {
   const connection = new Connection(urls, { WebSocket, ...options });
   context.after(() => connection.close());
   return { connection, client: new Client(connection, TABLE, signer) };
 }
 
 /** An endpoint in front of a counter. It answers the methods in `lies` otherwise. `sent` has the operations that it was sent. */
-async function endpoint(context: TestContext, lies: Record<string, Answers> = {}, counter = new Counter()) {
+async function endpoint(
+  context: TestContext,
+  lies: Record<string, Answers> = {},
+  counter = new Counter(),
+) {
   const sent: string[] = [];
   const server = await serve((method, params, ...rest) => {
     if (method === "smt_submitOperation") sent.push(params.operation);
@@ -53,29 +71,66 @@ test("whatever an endpoint sends, the next one is tried", async (context) => {
   const honest = await endpoint(context);
   const reply = (body: object) => (id: number) => JSON.stringify({ id, ...body });
   const nonsense = [
-    ...["Bad Gateway", "null", "[]", "7", '{"id": "x"}', '{"id": 999, "result": {}}', '{"params": null}'].map((text) => () => text),
+    ...[
+      "Bad Gateway",
+      "null",
+      "[]",
+      "7",
+      '{"id": "x"}',
+      '{"id": 999, "result": {}}',
+      '{"params": null}',
+    ].map((text) => () => text),
     () => Buffer.of(255, 0),
-    ...[{}, { result: null }, { result: {} }, { result: { answer: "0", ordinal: "1" } }, { result: { answer: "05", ordinal: "x" } }].map(reply),
+    ...[
+      {},
+      { result: null },
+      { result: {} },
+      { result: { answer: "0", ordinal: "1" } },
+      { result: { answer: "05", ordinal: "x" } },
+    ].map(reply),
     ...[{ error: null }, { error: "x" }, { error: { message: {}, data: { kind: 7 } } }].map(reply),
   ];
-  const attempts = nonsense.flatMap((lie) => [true, false].map(async (greets) => {
-    const broken = new WebSocketServer({ host: "127.0.0.1", port: 0 }).on("connection", (socket) => socket.on("message", (text) => {
-      const { id, method } = JSON.parse(String(text));
-      socket.send(greets && method === "smt_nodeInfo" ? JSON.stringify({ id, result: nodeInfo() }) : lie(id));
-    }));
-    context.after(() => broken.close());
-    await once(broken, "listening");
-    const { client } = connect(context, [`ws://127.0.0.1:${(broken.address() as { port: number }).port}`, honest.url]);
-    assert.equal(await client.total(), 0);
-  }));
+  const attempts = nonsense.flatMap((lie) =>
+    [true, false].map(async (greets) => {
+      const broken = new WebSocketServer({ host: "127.0.0.1", port: 0 }).on(
+        "connection",
+        (socket) =>
+          socket.on("message", (text) => {
+            const { id, method } = JSON.parse(String(text));
+            socket.send(
+              greets && method === "smt_nodeInfo"
+                ? JSON.stringify({ id, result: nodeInfo() })
+                : lie(id),
+            );
+          }),
+      );
+      context.after(() => broken.close());
+      await once(broken, "listening");
+      const { client } = connect(context, [
+        `ws://127.0.0.1:${(broken.address() as { port: number }).port}`,
+        honest.url,
+      ]);
+      assert.equal(await client.total(), 0);
+    }),
+  );
   await Promise.all(attempts);
 });
 
 test("a genesis file that comes in parts is verified like a whole one", async (context) => {
-  const sending = (part: string) => endpoint(context, { smt_getGenesis: () => ({ ...genesis, file: undefined, file_bytes: genesis.file.length / 2, part }) });
-  const network = async (part: string) => connect(context, [(await sending(part)).url], { genesis: genesis.hash }).connection.network();
+  const sending = (part: string) =>
+    endpoint(context, {
+      smt_getGenesis: () => ({
+        ...genesis,
+        file: undefined,
+        file_bytes: genesis.file.length / 2,
+        part,
+      }),
+    });
+  const network = async (part: string) =>
+    connect(context, [(await sending(part)).url], { genesis: genesis.hash }).connection.network();
   assert.equal((await network(genesis.file)).hash, genesis.hash);
-  for (const part of [genesis.file.slice(2), `ff${genesis.file.slice(2)}`]) await assert.rejects(network(part), { kind: "wrong_network" });
+  for (const part of [genesis.file.slice(2), `ff${genesis.file.slice(2)}`])
+    await assert.rejects(network(part), { kind: "wrong_network" });
 });
 
 test("a long genesis file is continued after a lost connection, without another endpoint's parts", async (context) => {
@@ -90,30 +145,59 @@ test("a long genesis file is continued after a lost connection, without another 
       offsets.push(offset);
       return inParts({ ...large, file }, offset);
     };
-    return { offsets, ...(await endpoint(context, { smt_getGenesis, smt_nodeInfo: () => ({ ...nodeInfo(), genesis_hash: large.hash }) })) };
+    return {
+      offsets,
+      ...(await endpoint(context, {
+        smt_getGenesis,
+        smt_nodeInfo: () => ({ ...nodeInfo(), genesis_hash: large.hash }),
+      })),
+    };
   };
-  const [liar, honest] = [await flaky(`ff${large.file.slice(2)}`, 1), await flaky(large.file, Infinity)];
-  assert.equal((await connect(context, [liar.url, honest.url], { genesis: large.hash }).connection.network()).level, 7);
+  const [liar, honest] = [
+    await flaky(`ff${large.file.slice(2)}`, 1),
+    await flaky(large.file, Infinity),
+  ];
+  assert.equal(
+    (await connect(context, [liar.url, honest.url], { genesis: large.hash }).connection.network())
+      .level,
+    7,
+  );
   assert.deepEqual([liar.offsets, honest.offsets], [[0], [0, 2 ** 20]]);
 });
 
 test("an endpoint of another network is left, and nothing is signed for it", async (context) => {
-  const named = await endpoint(context, { smt_nodeInfo: () => ({ ...nodeInfo(), genesis_hash: OTHER_GENESIS }) });
-  const forged = await endpoint(context, { smt_getGenesis: () => ({ ...genesis, file: `ff${genesis.file.slice(2)}` }) });
+  const named = await endpoint(context, {
+    smt_nodeInfo: () => ({ ...nodeInfo(), genesis_hash: OTHER_GENESIS }),
+  });
+  const forged = await endpoint(context, {
+    smt_getGenesis: () => ({ ...genesis, file: `ff${genesis.file.slice(2)}` }),
+  });
   const honest = await endpoint(context);
   const options = { genesis: genesis.hash };
-  assert.equal(await connect(context, [named.url, forged.url, honest.url], options).client.add(1), 1);
+  assert.equal(
+    await connect(context, [named.url, forged.url, honest.url], options).client.add(1),
+    1,
+  );
   for (const urls of [[named.url], [forged.url], [named.url, forged.url]]) {
     await assert.rejects(connect(context, urls, options).client.add(1), { kind: "wrong_network" });
   }
-  const elsewhere = new Client(connect(context, [honest.url]).connection, addressText(addressBytes(TABLE), "smt"), key);
+  const elsewhere = new Client(
+    connect(context, [honest.url]).connection,
+    addressText(addressBytes(TABLE), "smt"),
+    key,
+  );
   await assert.rejects(elsewhere.add(1), { kind: "wrong_prefix" });
-  assert.deepEqual([named, forged, honest].map(({ sent }) => sent.length), [0, 0, 1]);
+  assert.deepEqual(
+    [named, forged, honest].map(({ sent }) => sent.length),
+    [0, 0, 1],
+  );
 });
 
 test("without a genesis, a network of value can be read but not changed", async (context) => {
   // The fifth byte of the file is its purpose.
-  const server = await endpoint(context, { smt_getGenesis: () => ({ ...genesis, file: `0700000000${genesis.file.slice(10)}` }) });
+  const server = await endpoint(context, {
+    smt_getGenesis: () => ({ ...genesis, file: `0700000000${genesis.file.slice(10)}` }),
+  });
   const { client } = connect(context, [server.url]);
   assert.equal(await client.total(), 0);
   await assert.rejects(client.add(1), { kind: "no_genesis" });
@@ -127,20 +211,47 @@ test("an error tells whether the call was signed", async (context) => {
     closed: (connection) => (setTimeout(() => connection.close(), 1500), {}),
   };
   await connect(context, [(await endpoint(context)).url]).connection.network();
-  await Promise.all(Object.entries(ends).flatMap(([kind, end]) => ["smt_getGenesis", "signer", "smt_submitOperation"].map(async (silent) => {
-    const server = await endpoint(context, { [silent]: silence });
-    const { connection, client } = connect(context, [server.url], {}, silent === "signer" ? { publicKey: key.publicKey, sign: silence as any } : key);
-    const isSigned = silent === "smt_submitOperation";
-    await assert.rejects(client.add(1, end(connection)), { kind: isSigned ? "outcome_unknown" : kind });
-    assert.equal(server.sent.length, Number(isSigned));
-  })));
-  await assert.rejects(connect(context, ["ws://127.0.0.1:1"]).client.total({ timeout: 50 }), { kind: "unreachable" });
+  await Promise.all(
+    Object.entries(ends).flatMap(([kind, end]) =>
+      ["smt_getGenesis", "signer", "smt_submitOperation"].map(async (silent) => {
+        const server = await endpoint(context, { [silent]: silence });
+        const { connection, client } = connect(
+          context,
+          [server.url],
+          {},
+          silent === "signer" ? { publicKey: key.publicKey, sign: silence as any } : key,
+        );
+        const isSigned = silent === "smt_submitOperation";
+        await assert.rejects(client.add(1, end(connection)), {
+          kind: isSigned ? "outcome_unknown" : kind,
+        });
+        assert.equal(server.sent.length, Number(isSigned));
+      }),
+    ),
+  );
+  await assert.rejects(connect(context, ["ws://127.0.0.1:1"]).client.total({ timeout: 50 }), {
+    kind: "unreachable",
+  });
 });
 
 test("a refusal is never taken for the node's or the client's error of the same word", async (context) => {
-  for (const refusal of ["timeout", "closed", "seq_conflict", "outcome_unknown", "bad_reply", "wrong_network"]) {
-    const server = await endpoint(context, { smt_submitOperation: () => Promise.reject(refuse("refused", false, { refusal, ordinal: "1" })) });
-    await assert.rejects(connect(context, [server.url]).client.add(1), { kind: refusal, refused: true, retryable: false });
+  for (const refusal of [
+    "timeout",
+    "closed",
+    "seq_conflict",
+    "outcome_unknown",
+    "bad_reply",
+    "wrong_network",
+  ]) {
+    const server = await endpoint(context, {
+      smt_submitOperation: () =>
+        Promise.reject(refuse("refused", false, { refusal, ordinal: "1" })),
+    });
+    await assert.rejects(connect(context, [server.url]).client.add(1), {
+      kind: refusal,
+      refused: true,
+      retryable: false,
+    });
     assert.equal(server.sent.length, 1);
   }
 });
@@ -148,10 +259,19 @@ test("a refusal is never taken for the node's or the client's error of the same 
 test("a foreign signer keeps the order of calls, and its wrong signature is not sent", async (context) => {
   const server = await endpoint(context);
   let signatures = 0;
-  const slow: Signer = { publicKey: key.publicKey, sign: (id) => sleep(signatures++ === 0 ? 30 : 0).then(() => key.sign(id)) };
+  const slow: Signer = {
+    publicKey: key.publicKey,
+    sign: (id) => sleep(signatures++ === 0 ? 30 : 0).then(() => key.sign(id)),
+  };
   const { connection, client } = connect(context, [server.url], {}, slow);
-  const wrong = (signature: unknown) => new Client(connection, TABLE, { publicKey: key.publicKey, sign: () => signature as Uint8Array });
-  const outcomes = [client, wrong(new Uint8Array(64)), wrong("x"), client].map((one) => one.add(1).catch((error) => error.kind));
+  const wrong = (signature: unknown) =>
+    new Client(connection, TABLE, {
+      publicKey: key.publicKey,
+      sign: () => signature as Uint8Array,
+    });
+  const outcomes = [client, wrong(new Uint8Array(64)), wrong("x"), client].map((one) =>
+    one.add(1).catch((error) => error.kind),
+  );
   assert.deepEqual(await Promise.all(outcomes), [1, "bad_signature", "bad_signature", 2]);
   assert.equal(server.sent.length, 2);
 });
@@ -164,7 +284,9 @@ test("a call without an outcome stays in the journal, and is finished as the sam
     listCalls: async () => [...stored.values()],
   };
   const honest = await endpoint(context);
-  const deaf = await endpoint(context, { smt_submitOperation: (...request) => honest.counter.answer(...request).then(silence) });
+  const deaf = await endpoint(context, {
+    smt_submitOperation: (...request) => honest.counter.answer(...request).then(silence),
+  });
   const before = connect(context, [deaf.url], { journal });
   const interrupted = assert.rejects(before.client.add(5), { kind: "outcome_unknown" });
   await until(() => honest.counter.total === 5);
@@ -174,7 +296,10 @@ test("a call without an outcome stays in the journal, and is finished as the sam
 
   const { connection, client } = connect(context, [honest.url], { journal });
   const [open] = await connection.openCalls();
-  assert.deepEqual([open!.object, open!.caller, open!.method, decode(open!.arguments)], [TABLE, key.address("smtdev"), 2, [5]]);
+  assert.deepEqual(
+    [open!.object, open!.caller, open!.method, decode(open!.arguments)],
+    [TABLE, key.address("smtdev"), 2, [5]],
+  );
   assert.deepEqual(await connection.finishCalls(), [{ call: open, answer: Uint8Array.of(5) }]);
   assert.deepEqual(honest.sent, deaf.sent);
   assert.equal(await client.add(1), 6);
@@ -187,54 +312,106 @@ test("an endpoint cannot have another object called as the registry", async (con
     smt_nodeInfo: () => ({ ...nodeInfo(), registry: TABLE }),
     smt_submitOperation: () => Promise.reject(refuse("no_gas")),
   });
-  await assert.rejects(connect(context, [server.url]).connection.create("00".repeat(32), key), { kind: "no_gas", message: /wallet\.buyGas/ });
-  assert.equal(addressText(Buffer.from(server.sent[0]!, "hex").subarray(4, 36), "smtdev"), REGISTRY);
+  await assert.rejects(connect(context, [server.url]).connection.create("00".repeat(32), key), {
+    kind: "no_gas",
+    message: /wallet\.buyGas/,
+  });
+  assert.equal(
+    addressText(Buffer.from(server.sent[0]!, "hex").subarray(4, 36), "smtdev"),
+    REGISTRY,
+  );
 });
 
 test("the object pays, unless the client offers its own gas or calls the registry", async (context) => {
   const server = await endpoint(context);
   const { connection, client } = connect(context, [server.url]);
-  for (const caller of [client, new Client(connection, TABLE, key, { ownGas: true }), new Client(connection, REGISTRY, key)]) await caller.add(1);
-  assert.deepEqual(server.sent.map((operation) => Buffer.from(operation, "hex")[100]), [0, 1, 1]);
+  for (const caller of [
+    client,
+    new Client(connection, TABLE, key, { ownGas: true }),
+    new Client(connection, REGISTRY, key),
+  ])
+    await caller.add(1);
+  assert.deepEqual(
+    server.sent.map((operation) => Buffer.from(operation, "hex")[100]),
+    [0, 1, 1],
+  );
 });
 
 test("on a network with prices, calls wait unsigned until a result shows that the caller is no guest", async (context) => {
   /** How many calls were in flight as each one arrived. The call with 13 fails its trial. */
-  const inFlight = async (hasPrices: boolean, guest: true | undefined, ownGas: boolean, amounts: number[]) => {
+  const inFlight = async (
+    hasPrices: boolean,
+    guest: true | undefined,
+    ownGas: boolean,
+    amounts: number[],
+  ) => {
     const [network, counter, counts] = [genesisOf({ hasPrices }), new Counter(), [] as number[]];
     let count = 0;
     const submit: Answers = async (method, params, ...rest) => {
       counts.push(++count);
       await sleep(200);
       count--;
-      if (params.operation.slice(0, -128).endsWith("0d")) throw refuse("refused", false, { refusal: "unlucky", tried: "true" });
+      if (params.operation.slice(0, -128).endsWith("0d"))
+        throw refuse("refused", false, { refusal: "unlucky", tried: "true" });
       return { ...((await counter.answer(method, params, ...rest)) as object), guest };
     };
-    const identity = { smt_nodeInfo: () => ({ ...nodeInfo(), genesis_hash: network.hash }), smt_getGenesis: () => network };
-    const { connection } = connect(context, [(await endpoint(context, { ...identity, smt_submitOperation: submit })).url]);
+    const identity = {
+      smt_nodeInfo: () => ({ ...nodeInfo(), genesis_hash: network.hash }),
+      smt_getGenesis: () => network,
+    };
+    const { connection } = connect(context, [
+      (await endpoint(context, { ...identity, smt_submitOperation: submit })).url,
+    ]);
     const client = new Client(connection, TABLE, key, { ownGas });
-    return { counts, answers: await Promise.all(amounts.map((by) => client.add(by).catch((error: SmtError) => error.kind))) };
+    return {
+      counts,
+      answers: await Promise.all(
+        amounts.map((by) => client.add(by).catch((error: SmtError) => error.kind)),
+      ),
+    };
   };
-  assert.deepEqual(await inFlight(true, true, false, [1, 13, 2, 3]), { counts: [1, 1, 1, 1], answers: [1, "unlucky", 3, 6] });
-  assert.deepEqual(await inFlight(true, undefined, false, [1, 2, 3]), { counts: [1, 1, 2], answers: [1, 3, 6] });
+  assert.deepEqual(await inFlight(true, true, false, [1, 13, 2, 3]), {
+    counts: [1, 1, 1, 1],
+    answers: [1, "unlucky", 3, 6],
+  });
+  assert.deepEqual(await inFlight(true, undefined, false, [1, 2, 3]), {
+    counts: [1, 1, 2],
+    answers: [1, 3, 6],
+  });
   assert.deepEqual((await inFlight(true, undefined, true, [1, 2, 3])).counts, [1, 2, 3]);
   assert.deepEqual((await inFlight(false, undefined, false, [1, 2, 3])).counts, [1, 2, 3]);
 });
 
 test("a simulation signs no call, whatever it is given", async (context) => {
-  const server = await endpoint(context, { smt_simulate: () => ({ answer: "05", fuel: "1", gas: "2" }) });
+  const server = await endpoint(context, {
+    smt_simulate: () => ({ answer: "05", fuel: "1", gas: "2" }),
+  });
   const client = new Client(connect(context, [server.url]).connection, TABLE);
   assert.deepEqual(await client.simulate("add", 5), { answer: 5, fuel: 1n, gas: 2n, price: 0n });
-  for (const name of ["total", "change", "constructor", "absent"]) await assert.rejects(client.simulate(name as "add", 5), { kind: "invalid_value" });
-  await assert.rejects(client.simulate("add", 5, { pay: 1n } as WaitOptions), { kind: "invalid_value" });
+  for (const name of ["total", "change", "constructor", "absent"])
+    await assert.rejects(client.simulate(name as "add", 5), { kind: "invalid_value" });
+  await assert.rejects(client.simulate("add", 5, { pay: 1n } as WaitOptions), {
+    kind: "invalid_value",
+  });
   assert.deepEqual(server.sent, []);
 });
 
 test("watches fail as closed, whether they begin before or after", async (context) => {
   const { connection, client } = connect(context, [(await endpoint(context)).url]);
   const heard: string[] = [];
-  const streams = () => [client.total(), client.operations(), client.operations(0n), client.events("added", t.u32)];
-  const watch = () => streams().map((stream) => stream.watch(() => {}, (error) => heard.push(error.kind)));
+  const streams = () => [
+    client.total(),
+    client.operations(),
+    client.operations(0n),
+    client.events("added", t.u32),
+  ];
+  const watch = () =>
+    streams().map((stream) =>
+      stream.watch(
+        () => {},
+        (error) => heard.push(error.kind),
+      ),
+    );
   watch();
   await client.total();
   connection.close();
@@ -248,11 +425,23 @@ test("watches fail as closed, whether they begin before or after", async (contex
 
 test("a typed stream has only its object's events, and a slow loop misses none", async (context) => {
   const record = (ordinal: number) => ({
-    id: "00", ordinal: String(ordinal), origin: "signed", caller: TABLE, seq: "0", method: 2, arguments: "80", time_us: "0", answer: "f6",
+    id: "00",
+    ordinal: String(ordinal),
+    origin: "signed",
+    caller: TABLE,
+    seq: "0",
+    method: 2,
+    arguments: "80",
+    time_us: "0",
+    answer: "f6",
     events: [
       { object: key.address("smtdev"), name: "added", value: "00" },
       { object: TABLE, name: "other", value: "ff" },
-      ...["01", ordinal === 1500 ? "f6" : "02"].map((value) => ({ object: TABLE, name: "added", value })),
+      ...["01", ordinal === 1500 ? "f6" : "02"].map((value) => ({
+        object: TABLE,
+        name: "added",
+        value,
+      })),
     ],
   });
   let starts = 0;
@@ -265,20 +454,39 @@ test("a typed stream has only its object's events, and a slow loop misses none",
   const { client } = connect(context, [server.url]);
   const seen: string[] = [];
   const follow = async () => {
-    for await (const { ordinal, value } of client.events("added", t.u32, 0n)) if (seen.push(`${ordinal} ${value}`) === 1) await sleep(500);
+    for await (const { ordinal, value } of client.events("added", t.u32, 0n))
+      if (seen.push(`${ordinal} ${value}`) === 1) await sleep(500);
   };
   await assert.rejects(follow, { kind: "unexpected_answer", details: { ordinal: "1500" } });
-  assert.deepEqual(seen, Array.from({ length: 3001 }, (_, at) => `${at >> 1} ${1 + (at % 2)}`));
-  await assert.rejects(client.events("added", t.u32, 2000n).values({ timeout: 20 }).next(), { kind: "timeout" });
+  assert.deepEqual(
+    seen,
+    Array.from({ length: 3001 }, (_, at) => `${at >> 1} ${1 + (at % 2)}`),
+  );
+  await assert.rejects(client.events("added", t.u32, 2000n).values({ timeout: 20 }).next(), {
+    kind: "timeout",
+  });
 });
 
 test("the library's objects work behind proxies, and an answer has the methods of a promise", async (context) => {
   const reactive = <T>(value: T): T =>
-    Object.prototype.toString.call(value) === "[object Object]" ? (new Proxy(value as object, { get: (...got) => reactive(Reflect.get(...got)) }) as T) : value;
+    Object.prototype.toString.call(value) === "[object Object]"
+      ? (new Proxy(value as object, { get: (...got) => reactive(Reflect.get(...got)) }) as T)
+      : value;
   const state = reactive({ ...connect(context, [(await endpoint(context)).url]), key });
   const client = reactive(new Client(state.connection, TABLE, state.key));
-  assert.deepEqual([await client.add(2), await state.client.add(3), state.connection.endpoints, state.key.export()], [2, 5, 1, key.export()]);
-  assert.deepEqual([await client.total().catch(() => 0), await client.total().finally(() => {})], [5, 5]);
+  assert.deepEqual(
+    [
+      await client.add(2),
+      await state.client.add(3),
+      state.connection.endpoints,
+      state.key.export(),
+    ],
+    [2, 5, 1, key.export()],
+  );
+  assert.deepEqual(
+    [await client.total().catch(() => 0), await client.total().finally(() => {})],
+    [5, 5],
+  );
 });
 
 test("a secret in the wrong place is not repeated", () => {
@@ -291,6 +499,13 @@ test("a secret in the wrong place is not repeated", () => {
     () => t.address.write([secret] as any, ""),
     () => t.u64.write(secret as any, ""),
   ];
-  for (const mistake of mistakes) assert.throws(mistake, (error: SmtError) => error.name === "SmtError" && !inspect(error).includes("abab"));
-  assert.doesNotMatch(inspect(Key.import(secret), { showHidden: true }) + JSON.stringify(Key.import(secret)), /abab|171\W+171/);
+  for (const mistake of mistakes)
+    assert.throws(
+      mistake,
+      (error: SmtError) => error.name === "SmtError" && !inspect(error).includes("abab"),
+    );
+  assert.doesNotMatch(
+    inspect(Key.import(secret), { showHidden: true }) + JSON.stringify(Key.import(secret)),
+    /abab|171\W+171/,
+  );
 });

@@ -15,19 +15,44 @@ export const skipPython = !python && "CLIENT_PYTHON names no Python with the cli
 export const EXAMPLES = "../../sdk/examples";
 export const FIXTURES = "../../sdk/fixtures";
 
-const compiler = binary && spawnSync(env.RUSTC ?? "rustc", ["--print", "target-libdir", "--target", "wasm32-unknown-unknown"], { encoding: "utf8" });
-export const skipCompiler = !(compiler && compiler.status === 0 && existsSync(compiler.stdout.trim())) && "there is no Rust for WebAssembly";
+const compiler =
+  binary &&
+  spawnSync(
+    env.RUSTC ?? "rustc",
+    ["--print", "target-libdir", "--target", "wasm32-unknown-unknown"],
+    { encoding: "utf8" },
+  );
+export const skipCompiler =
+  !(compiler && compiler.status === 0 && existsSync(compiler.stdout.trim())) &&
+  "there is no Rust for WebAssembly";
 
 /** Publishes the fixture of this name, or else the example, and returns the address of its object. */
-export async function publish(program: string, endpoint: string, ...flags: string[]): Promise<Address> {
+export async function publish(
+  program: string,
+  endpoint: string,
+  ...flags: string[]
+): Promise<Address> {
   const parent = existsSync(`${FIXTURES}/${program}`) ? FIXTURES : EXAMPLES;
-  return JSON.parse(await command("object", "publish", `${parent}/${program}`, "--json", "--rpc", endpoint, ...flags)).object;
+  return JSON.parse(
+    await command(
+      "object",
+      "publish",
+      `${parent}/${program}`,
+      "--json",
+      "--rpc",
+      endpoint,
+      ...flags,
+    ),
+  ).object;
 }
 
 /** Runs `smt-node object dev`. `said` gets what it prints. */
 export async function develop(folder: string, endpoint: string) {
   const flags = ["--fresh", "--port", "0", "--rpc", endpoint];
-  const node = start(["object", "dev", folder, ...flags], { env: objectEnv, stdio: ["ignore", "ignore", "pipe"] });
+  const node = start(["object", "dev", folder, ...flags], {
+    env: objectEnv,
+    stdio: ["ignore", "ignore", "pipe"],
+  });
   const said: string[] = [];
   const url = await new Promise<string>((found, failed) => {
     node.on("exit", () => failed(new Error(`smt-node object dev has ended:\n${said.join("\n")}`)));
@@ -74,7 +99,10 @@ export async function proxy(port: number, path = "") {
   const sockets = new Set<Socket>();
   const server = createServer((client) => {
     const node = connect(port, "127.0.0.1");
-    for (const [from, to] of [[client, node], [node, client]] as const) {
+    for (const [from, to] of [
+      [client, node],
+      [node, client],
+    ] as const) {
       sockets.add(from);
       from.on("error", () => {}).on("close", () => (sockets.delete(from), to.destroy()));
       if (from === node || !path) from.pipe(to);
@@ -88,5 +116,9 @@ export async function proxy(port: number, path = "") {
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const cut = () => sockets.forEach((socket) => socket.destroy());
-  return { url: `ws://127.0.0.1:${(server.address() as { port: number }).port}${path}`, cut, close: () => (cut(), server.close()) };
+  return {
+    url: `ws://127.0.0.1:${(server.address() as { port: number }).port}${path}`,
+    cut,
+    close: () => (cut(), server.close()),
+  };
 }

@@ -67,7 +67,11 @@ export function readPayment(hex: string) {
 /** The fields of a signed operation. */
 export function readOperation(hex: string) {
   const record = Buffer.from(hexToBytes(hex)).subarray(0, -SIGNATURE_BYTES);
-  return { id: bytesToHex(digest("smt 2026-12-22 operation", record)), network: record.readUInt32LE(0), arguments: record.toString("hex", 109) };
+  return {
+    id: bytesToHex(digest("smt 2026-12-22 operation", record)),
+    network: record.readUInt32LE(0),
+    arguments: record.toString("hex", 109),
+  };
 }
 
 /** The newest answer of a subscription, and whether the client was told another one. */
@@ -90,9 +94,16 @@ export class Endpoint {
 
   /** `nodes` gives the URLs of the replicas, which change when the network restarts. */
   constructor(nodes: () => string[], { tls = false } = {}) {
-    this.#server = tls ? createSecureServer({ cert: readFileSync(`${TLS}/server.pem`), key: readFileSync(`${TLS}/server.key`) }) : createServer();
+    this.#server = tls
+      ? createSecureServer({
+          cert: readFileSync(`${TLS}/server.pem`),
+          key: readFileSync(`${TLS}/server.key`),
+        })
+      : createServer();
     this.#scheme = tls ? "https" : "ws";
-    new WebSocketServer({ server: this.#server }).on("connection", (client, { url }) => this.#serve(client, nodes()[Number(url!.slice(1))]!));
+    new WebSocketServer({ server: this.#server }).on("connection", (client, { url }) =>
+      this.#serve(client, nodes()[Number(url!.slice(1))]!),
+    );
   }
 
   async listen(): Promise<this> {
@@ -119,23 +130,44 @@ export class Endpoint {
     const { subscription, ordinal, patch, more } = readFrame(message)!;
     const before = answers.get(subscription);
     const honest = applyPatch(before?.honest ?? new Uint8Array(), patch);
-    const params: any = { subscription, topic: "answer", event: { ordinal, answer: bytesToHex(honest) }, more };
+    const params: any = {
+      subscription,
+      topic: "answer",
+      event: { ordinal, answer: bytesToHex(honest) },
+      more,
+    };
     const isPassed = this.notify(params);
     const { event } = params;
     const isForged = !isPassed || event?.answer !== bytesToHex(honest);
     answers.set(subscription, { honest, isForged });
     if (!isPassed) return;
-    if (!event) return client.send(JSON.stringify({ jsonrpc: "2.0", method: "smt_subscription", params }));
-    const hex = (number: string | number | bigint, bytes: number) => BigInt(number).toString(16).padStart(2 * bytes, "0");
-    const steps = isForged || before?.isForged ? `01${hex(event.answer.length / 2, 4)}${event.answer}` : bytesToHex(patch);
-    client.send(hexToBytes(hex(BigInt(subscription) + (BigInt(more) << 63n), 8) + hex(event.ordinal, 8) + (event.patch ?? steps)));
+    if (!event)
+      return client.send(JSON.stringify({ jsonrpc: "2.0", method: "smt_subscription", params }));
+    const hex = (number: string | number | bigint, bytes: number) =>
+      BigInt(number)
+        .toString(16)
+        .padStart(2 * bytes, "0");
+    const steps =
+      isForged || before?.isForged
+        ? `01${hex(event.answer.length / 2, 4)}${event.answer}`
+        : bytesToHex(patch);
+    client.send(
+      hexToBytes(
+        hex(BigInt(subscription) + (BigInt(more) << 63n), 8) +
+          hex(event.ordinal, 8) +
+          (event.patch ?? steps),
+      ),
+    );
   }
 
   #serve(client: WebSocket, url: string): void {
     const node = new WebSocket(url);
     const opened = new Promise((open) => node.on("open", open));
     const waiting = new Map<unknown, (reply: Reply) => void>();
-    const line: Line = { send: (text) => client.send(text), cut: () => (this.lines.delete(line), client.terminate(), node.terminate()) };
+    const line: Line = {
+      send: (text) => client.send(text),
+      cut: () => (this.lines.delete(line), client.terminate(), node.terminate()),
+    };
     this.lines.add(line);
     for (const socket of [client, node]) socket.on("error", () => {}).on("close", line.cut);
 
@@ -143,19 +175,32 @@ export class Endpoint {
       const { id, method, params, login } = JSON.parse(String(data));
       if (login) this.logins.add(login);
       if (method === "smt_submitTransaction") this.payments.add(params.payment);
-      if (method === "smt_submitTransactions") for (const payment of params.payments) this.payments.add(payment);
+      if (method === "smt_submitTransactions")
+        for (const payment of params.payments) this.payments.add(payment);
       if (method === "smt_submitOperation") this.operations.add(params.operation);
-      const text = (changed?: object) => (changed ? JSON.stringify({ jsonrpc: "2.0", id, method, params: changed, login }) : String(data));
-      const honest = (changed?: object) => opened.then(() => new Promise<Reply>((done) => (waiting.set(id, done), node.send(text(changed)))));
+      const text = (changed?: object) =>
+        changed
+          ? JSON.stringify({ jsonrpc: "2.0", id, method, params: changed, login })
+          : String(data);
+      const honest = (changed?: object) =>
+        opened.then(
+          () => new Promise<Reply>((done) => (waiting.set(id, done), node.send(text(changed)))),
+        );
       const reply = await this.answer({ id, method, params, line, honest });
       if (reply) line.send(JSON.stringify({ jsonrpc: "2.0", id, ...reply }));
     });
     const answers = new Map<string, Answers>();
     node.on("message", (data, isBinary) => {
-      if (isBinary) return void setImmediate(() => this.lines.has(line) && this.#passPatch(client, data as Buffer, answers));
+      if (isBinary)
+        return void setImmediate(
+          () => this.lines.has(line) && this.#passPatch(client, data as Buffer, answers),
+        );
       const { id, result, error, method, params } = JSON.parse(String(data));
       // A reply passes through promises, and a subscription's first event must not overtake it.
-      const pass = () => this.lines.has(line) && this.notify(params) && line.send(JSON.stringify({ jsonrpc: "2.0", method, params }));
+      const pass = () =>
+        this.lines.has(line) &&
+        this.notify(params) &&
+        line.send(JSON.stringify({ jsonrpc: "2.0", method, params }));
       if (params) return void setImmediate(pass);
       waiting.get(id)?.({ result, error });
       waiting.delete(id);

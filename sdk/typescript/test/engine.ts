@@ -26,7 +26,13 @@ export interface Outcome {
 
 class Panicked extends Error {}
 
-export function call(module: WebAssembly.Module, before: State, context: Context, method: number, args: Uint8Array): Outcome {
+export function call(
+  module: WebAssembly.Module,
+  before: State,
+  context: Context,
+  method: number,
+  args: Uint8Array,
+): Outcome {
   const state = new Map(before);
   let answer = new Uint8Array();
   const memory = () => new Uint8Array((instance.exports.memory as WebAssembly.Memory).buffer);
@@ -38,11 +44,22 @@ export function call(module: WebAssembly.Module, before: State, context: Context
     if (bytes.length > room) args = bytes;
     return bytes.length;
   };
-  const search = (choose: (keys: string[], from: string) => string | undefined) => (key: number, length: number, prefix: number, to: number, room: number) => {
-    const start = hex(key, prefix);
-    const found = choose([...state.keys()].filter((key) => key.startsWith(start)).sort(), hex(key, length));
-    return found === undefined ? -1 : put(to, concatBytes(little(4, found.length / 2), hexToBytes(found + state.get(found))), room);
-  };
+  const search =
+    (choose: (keys: string[], from: string) => string | undefined) =>
+    (key: number, length: number, prefix: number, to: number, room: number) => {
+      const start = hex(key, prefix);
+      const found = choose(
+        [...state.keys()].filter((key) => key.startsWith(start)).sort(),
+        hex(key, length),
+      );
+      return found === undefined
+        ? -1
+        : put(
+            to,
+            concatBytes(little(4, found.length / 2), hexToBytes(found + state.get(found))),
+            room,
+          );
+    };
   const smt = {
     caller: (to: number) => void put(to, context.caller),
     owner: (to: number) => void put(to, context.owner),
@@ -58,7 +75,8 @@ export function call(module: WebAssembly.Module, before: State, context: Context
     },
     next: search((keys, from) => keys.find((key) => key > from)),
     previous: search((keys, from) => keys.filter((key) => key < from || from === "").at(-1)),
-    write: (key: number, length: number, at: number, bytes: number) => void state.set(hex(key, length), hex(at, bytes)),
+    write: (key: number, length: number, at: number, bytes: number) =>
+      void state.set(hex(key, length), hex(at, bytes)),
     remove: (key: number, length: number) => void state.delete(hex(key, length)),
     emit: () => {},
     log: () => {},
@@ -69,10 +87,16 @@ export function call(module: WebAssembly.Module, before: State, context: Context
   };
   const instance = new WebAssembly.Instance(module, { smt });
   try {
-    const refused = (instance.exports.call as (method: number, length: number) => number)(method, args.length);
+    const refused = (instance.exports.call as (method: number, length: number) => number)(
+      method,
+      args.length,
+    );
     if (refused === 0) return { answer: bytesToHex(answer), state };
     const [kind, text] = decode(answer) as [string, string];
-    const error = kind === "unknown_method" ? ["no_such_method", `the program has no method ${method}`] : [kind, text];
+    const error =
+      kind === "unknown_method"
+        ? ["no_such_method", `the program has no method ${method}`]
+        : [kind, text];
     return { error, state: before };
   } catch (error) {
     if (!(error instanceof Panicked)) throw error;

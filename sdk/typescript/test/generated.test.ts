@@ -15,10 +15,29 @@ test("a generated client compiles beside the files of dist, refuses wrong types,
   rmSync(folder, { recursive: true, force: true });
   cpSync("../cases/generated", folder, { recursive: true });
   mkdirSync(`${folder}/smt-client`);
-  for (const type of ["js", "d.ts"]) copyFileSync(`dist/smt-client.${type}`, `${folder}/smt-client/index.${type}`);
-  const strict = ["--strict", "--noUnusedLocals", "--noUncheckedIndexedAccess", "--verbatimModuleSyntax", "--exactOptionalPropertyTypes"];
-  const options = ["--ignoreConfig", "--target", "es2022", "--module", "nodenext", "--lib", "es2022,dom", "--types", ""];
-  execFileSync("node_modules/.bin/tsc", [...strict, ...options, `${folder}/use.ts`], { stdio: "inherit" });
+  for (const type of ["js", "d.ts"])
+    copyFileSync(`dist/smt-client.${type}`, `${folder}/smt-client/index.${type}`);
+  const strict = [
+    "--strict",
+    "--noUnusedLocals",
+    "--noUncheckedIndexedAccess",
+    "--verbatimModuleSyntax",
+    "--exactOptionalPropertyTypes",
+  ];
+  const options = [
+    "--ignoreConfig",
+    "--target",
+    "es2022",
+    "--module",
+    "nodenext",
+    "--lib",
+    "es2022,dom",
+    "--types",
+    "",
+  ];
+  execFileSync("node_modules/.bin/tsc", [...strict, ...options, `${folder}/use.ts`], {
+    stdio: "inherit",
+  });
 
   const server = await serve(new Counter().answer);
   const { use } = await import(pathToFileURL(`${folder}/use.js`).href);
@@ -26,8 +45,14 @@ test("a generated client compiles beside the files of dist, refuses wrong types,
   server.close();
 });
 
-test("a generated client for Python has no injected code, refuses wrong types, and works", { skip: skipPython }, async () => {
-  const server = await serve(new Counter().answer);
-  await promisify(execFile)(python!, ["-B", "../cases/generated/use.py", server.url, TABLE], { env: { ...process.env, PYTHONPATH: "../python" } });
-  server.close();
-});
+test(
+  "a generated client for Python has no injected code, refuses wrong types, and works",
+  { skip: skipPython },
+  async () => {
+    const server = await serve(new Counter().answer);
+    await promisify(execFile)(python!, ["-B", "../cases/generated/use.py", server.url, TABLE], {
+      env: { ...process.env, PYTHONPATH: "../python" },
+    });
+    server.close();
+  },
+);

@@ -13,11 +13,18 @@ import { promisify } from "node:util";
 const { SMT_NODE: binary, SMT_CIRCUITS: circuits, PYTHONPATH: _, ...env } = process.env;
 export { binary, circuits, env };
 
-export const objectEnv = { CARGO_NET_OFFLINE: "true", CARGO_TARGET_DIR: resolve("../../target"), ...env, SMT_WALLET_DIR: resolve(`out/wallet-${process.pid}`) };
+export const objectEnv = {
+  CARGO_NET_OFFLINE: "true",
+  CARGO_TARGET_DIR: resolve("../../target"),
+  ...env,
+  SMT_WALLET_DIR: resolve(`out/wallet-${process.pid}`),
+};
 
-export const command = async (...args) => (await promisify(execFile)(binary, args, { env: objectEnv })).stdout;
+export const command = async (...args) =>
+  (await promisify(execFile)(binary, args, { env: objectEnv })).stdout;
 
-export const commandSync = (args, options) => execFileSync(binary, args, { env, encoding: "utf8", ...options });
+export const commandSync = (args, options) =>
+  execFileSync(binary, args, { env, encoding: "utf8", ...options });
 
 const started = [];
 process.on("exit", () => started.forEach((node) => node.kill("SIGKILL")));
@@ -34,7 +41,9 @@ export function start(args, options, program = binary) {
 /** Starts a command that prints a line of JSON once it serves, and waits for that line. */
 async function serve(args, errors) {
   const node = start(args, { stdio: ["ignore", "pipe", errors] });
-  const ended = once(node, "exit").then(([code]) => Promise.reject(new Error(`smt-node ${args.join(" ")} has ended with code ${code}`)));
+  const ended = once(node, "exit").then(([code]) =>
+    Promise.reject(new Error(`smt-node ${args.join(" ")} has ended with code ${code}`)),
+  );
   ended.catch(() => undefined);
   const [line] = await Promise.race([once(createInterface(node.stdout), "line"), ended]);
   return { node, about: JSON.parse(line.replace(/^ready /, "")) };
@@ -51,12 +60,17 @@ export async function launchReplica(flags, errors = "inherit") {
 }
 
 export async function caughtUp(url) {
-  while (!(await fetch(new URL("readyz", url.replace("ws", "http")))).ok) await new Promise((wake) => setTimeout(wake, 100));
+  while (!(await fetch(new URL("readyz", url.replace("ws", "http")))).ok)
+    await new Promise((wake) => setTimeout(wake, 100));
 }
 
 // As in node/harness/src/ports.rs, which explains the locks.
 const [PORT_FIRST, PORT_BLOCK, PORT_END] = [10_000, 64, 32_768];
-const listens = (socket) => once(socket, "listening").then(() => true, () => false);
+const listens = (socket) =>
+  once(socket, "listening").then(
+    () => true,
+    () => false,
+  );
 
 export async function reservePorts(count) {
   for (let first = PORT_FIRST; first + PORT_BLOCK <= PORT_END; first += PORT_BLOCK) {

@@ -4,7 +4,17 @@ import { type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { WebSocket } from "ws";
-import { Connection, decode, encode, Key, type Page, type PageRange, Presence, SharedObject, t } from "../src/index.js";
+import {
+  Connection,
+  decode,
+  encode,
+  Key,
+  type Page,
+  type PageRange,
+  Presence,
+  SharedObject,
+  t,
+} from "../src/index.js";
 import { genesis, nodeInfo, type Notify, refuse, serve } from "./stand-in.js";
 
 const OBJECT = "smtdev1rhz7wmqew6laj2e2q8euvs8vszjg9282ker2egyh69njjwg5n7uqfvw94p";
@@ -15,7 +25,12 @@ export class Numbers extends SharedObject {
   /** Refuses while there are fewer than `least`. */
   count = (least = 0) => this.ask(1, t.tuple(t.u32), [least], t.u32);
   page = (range: PageRange) =>
-    this.ask(2, t.tuple(t.record<PageRange>({ after: cursor, until: cursor, limit: t.u32 })), [range], t.record<Page<number>>({ items: t.list(t.i32), next: cursor }));
+    this.ask(
+      2,
+      t.tuple(t.record<PageRange>({ after: cursor, until: cursor, limit: t.u32 })),
+      [range],
+      t.record<Page<number>>({ items: t.list(t.i32), next: cursor }),
+    );
   /** Refuses 13. */
   insert = (number: number) => this.change(3, t.tuple(t.i32), [number], t.unit);
 }
@@ -48,16 +63,25 @@ export class List {
 
   /** Sends all answers that have changed. */
   #change(): void {
-    const changed = this.watches > 0 ? [...this.#watches].map(([notify, run]) => [notify, run()] as const).filter(([, event]) => event) : [];
-    changed.forEach(([notify, event], at) => notify(event as object, undefined, at < changed.length - 1));
+    const changed =
+      this.watches > 0
+        ? [...this.#watches]
+            .map(([notify, run]) => [notify, run()] as const)
+            .filter(([, event]) => event)
+        : [];
+    changed.forEach(([notify, event], at) =>
+      notify(event as object, undefined, at < changed.length - 1),
+    );
   }
 
   answer = async (method: string, params: any, notify: Notify): Promise<unknown> => {
     if (method === "smt_nodeInfo" || method === "smt_getTime") return nodeInfo();
     if (method === "smt_getGenesis") return genesis;
-    if (method === "smt_readObject") return { ...this.#get(params), ordinal: String(this.#ordinal) };
+    if (method === "smt_readObject")
+      return { ...this.#get(params), ordinal: String(this.#ordinal) };
     if (method === "smt_subscribe") return this.#watch(params, notify);
-    if (method === "smt_submitOperation") return this.#operate(Buffer.from(params.operation, "hex"));
+    if (method === "smt_submitOperation")
+      return this.#operate(Buffer.from(params.operation, "hex"));
     if (params.operation) this.wills.set(params.name, params.operation);
     else this.wills.delete(params.name);
     return { wills: this.wills.size };
@@ -69,7 +93,8 @@ export class List {
     else if (first !== 13) this.set([...this.rows, first]);
     const ordinal = String(this.#ordinal);
     if (this.delays.reply() > 0) await sleep(this.delays.reply());
-    if (first === 13 || String(value) === "13") throw refuse("refused", false, { refusal: "unlucky", ordinal });
+    if (first === 13 || String(value) === "13")
+      throw refuse("refused", false, { refusal: "unlucky", ordinal });
     return { answer: "f6", ordinal };
   }
 
@@ -79,7 +104,9 @@ export class List {
     let last: string;
     const run = () => {
       const outcome = this.#get(params);
-      return last !== (last = JSON.stringify(outcome)) && { ...outcome, ordinal: String(this.#ordinal) };
+      return (
+        last !== (last = JSON.stringify(outcome)) && { ...outcome, ordinal: String(this.#ordinal) }
+      );
     };
     this.subscribed++;
     this.#change();
@@ -89,15 +116,27 @@ export class List {
 
   #get(params: any): object {
     const [{ rows }, [argument]] = [this, decode(hexToBytes(params.arguments)) as any[]];
-    if (params.method === 1) return rows.length < argument ? { error: refuse("refused", false, { refusal: "too_few" }) } : { answer: bytesToHex(encode(rows.length)) };
+    if (params.method === 1)
+      return rows.length < argument
+        ? { error: refuse("refused", false, { refusal: "too_few" }) }
+        : { answer: bytesToHex(encode(rows.length)) };
     const [after, until, limit] = argument;
     const behind = (row: unknown, low = 0, high = rows.length): number => {
       const middle = (low + high) >> 1;
-      return low === high ? low : rows[middle]! <= (row as number) ? behind(row, middle + 1, high) : behind(row, low, middle);
+      return low === high
+        ? low
+        : rows[middle]! <= (row as number)
+          ? behind(row, middle + 1, high)
+          : behind(row, low, middle);
     };
-    const [from, to] = [after ? behind(decode(after)) : 0, until ? behind(decode(until)) : rows.length];
+    const [from, to] = [
+      after ? behind(decode(after)) : 0,
+      until ? behind(decode(until)) : rows.length,
+    ];
     const items = rows.slice(from, Math.min(from + limit, to));
-    return { answer: bytesToHex(encode([items, from + limit < to ? encode(items.at(-1)!) : null])) };
+    return {
+      answer: bytesToHex(encode([items, from + limit < to ? encode(items.at(-1)!) : null])),
+    };
   }
 }
 

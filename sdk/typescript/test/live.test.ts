@@ -9,7 +9,10 @@ import { listOf, Numbers, soon } from "./list.js";
 async function loadAll(client: Numbers, options: PagesOptions<number>, loaded = () => {}) {
   const [pages, shown] = [new LivePages(client.page, options), [] as number[][]];
   let stop = () => {};
-  await new Promise<void>((done) => (stop = pages.subscribe(({ hasMore }) => (loaded(), hasMore ? pages.more() : done()))));
+  await new Promise<void>(
+    (done) =>
+      (stop = pages.subscribe(({ hasMore }) => (loaded(), hasMore ? pages.more() : done()))),
+  );
   stop();
   return { pages, shown, stop: pages.subscribe(({ value }) => shown.push(value)) };
 }
@@ -24,13 +27,21 @@ async function counts(client: Numbers) {
 test("an answer's key names its arguments and its signer", async (context) => {
   const { client, connection } = await listOf(context, 0);
   const other = new Numbers(connection, client.objectAddress, Key.make());
-  assert.equal(new Set([client.count(), client.count(), client.count(1), other.count()].map(({ key }) => key)).size, 3);
+  assert.equal(
+    new Set([client.count(), client.count(), client.count(1), other.count()].map(({ key }) => key))
+      .size,
+    3,
+  );
 });
 
 test("100,000 rows need 16 watches, and a distant page catches up when it gets the focus", async (context) => {
   const { list, client } = await listOf(context, 100_000, 2);
   let most = 0;
-  const { pages, stop } = await loadAll(client, { size: 100, key: (row) => row }, () => (most = Math.max(most, list.watches)));
+  const { pages, stop } = await loadAll(
+    client,
+    { size: 100, key: (row) => row },
+    () => (most = Math.max(most, list.watches)),
+  );
   assert.deepEqual(pages.state.value, list.rows);
   assert.equal(most, 16 + 1, "one more loads the next page");
   list.set([-1, 100_001, ...list.rows, 200_001]);
@@ -56,7 +67,11 @@ test("pages never drop or double a row while they grow, split, empty and reconne
   }
   await soon(() => pages.state.value, list.rows);
   assert.ok(shown.length > 20);
-  for (const rows of shown) assert.ok(rows.every((row, at) => at === 0 || row > rows[at - 1]!) && lasting.every((row) => rows.includes(row)));
+  for (const rows of shown)
+    assert.ok(
+      rows.every((row, at) => at === 0 || row > rows[at - 1]!) &&
+        lasting.every((row) => rows.includes(row)),
+    );
   list.set([]);
   await soon(() => pages.state.value, []);
 });
@@ -77,7 +92,10 @@ test("watches of one object change together, also when they come back one by one
   const [{ list, client, server }, draw] = [await listOf(context, 1), random(3)];
   const [shown, rendered] = [[] as number[], new Set<string>()];
   // Like a framework, this renders when the task is over.
-  const watch = (at: number) => client.count(at).watch((count) => ((shown[at] = count), queueMicrotask(() => rendered.add(shown.join()))));
+  const watch = (at: number) =>
+    client
+      .count(at)
+      .watch((count) => ((shown[at] = count), queueMicrotask(() => rendered.add(shown.join()))));
   list.startDelay = () => draw(30);
   for (let count = 2; count < 12; count++) {
     if (count < 4) watch(count - 2);
@@ -85,7 +103,10 @@ test("watches of one object change together, also when they come back one by one
     list.set([...list.rows, count]);
     await soon(() => shown, count < 3 ? [count] : [count, count]);
   }
-  assert.deepEqual([...rendered].filter((text) => new Set(text.split(",")).size > 1), []);
+  assert.deepEqual(
+    [...rendered].filter((text) => new Set(text.split(",")).size > 1),
+    [],
+  );
 });
 
 test("a watch that does not come back holds up the others only until it is ended", async (context) => {
@@ -112,7 +133,10 @@ test("a getter that ignores its range is an error, not an endless list", async (
   await soon(() => [pages.state.error?.kind, pages.state.value], ["unexpected_answer", [0, 1]]);
 });
 
-for (const [first, watch, reply] of [["answer", 0, 40], ["reply", 40, 0]] as const) {
+for (const [first, watch, reply] of [
+  ["answer", 0, 40],
+  ["reply", 40, 0],
+] as const) {
   test(`optimistic updates count once if the ${first} comes first`, async (context) => {
     const { list, client } = await listOf(context, 9);
     const [counted, { pages, shown }] = [await counts(client), await loadAll(client, { size: 3 })];
@@ -126,14 +150,18 @@ for (const [first, watch, reply] of [["answer", 0, 40], ["reply", 40, 0]] as con
     await soon(() => pages.state.value.slice(0, 4), [-3, -2, -1, 0]);
     assert.deepEqual(counted, [9, 10, 11, 12]);
     const lengths = shown.map(({ length }) => length);
-    assert.deepEqual(lengths.filter((length, at) => length !== (lengths[at - 1] ?? 9)), [10, 11, 12]);
+    assert.deepEqual(
+      lengths.filter((length, at) => length !== (lengths[at - 1] ?? 9)),
+      [10, 11, 12],
+    );
   });
 }
 
 test("an optimistic update ends if its call fails, changes nothing, or is wrapped in another promise", async (context) => {
   const { list, client } = await listOf(context, 3);
   const shown = await counts(client);
-  const expecting = (call: Promise<void>) => optimistic(call, client.count(), (count) => count + 10);
+  const expecting = (call: Promise<void>) =>
+    optimistic(call, client.count(), (count) => count + 10);
   await assert.rejects(expecting(client.insert(13)), { kind: "unlucky" });
   await soon(() => shown, [3, 13, 3]);
   await expecting(client.insert(1));

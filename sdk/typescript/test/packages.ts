@@ -1,7 +1,16 @@
 // Installs the three packed client libraries into empty projects, and runs the book's examples there. `scripts/test packages` starts this.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, resolve } from "node:path";
 import { createInterface } from "node:readline";
@@ -17,7 +26,10 @@ const FOLDER = mkdtempSync(`${tmpdir()}/smt-packages-`);
 const TARGET = `${env.CARGO_TARGET_DIR ?? `${ROOT}/target`}/packages`;
 const PACKAGES = process.env.SMT_TEST_PACKAGES!;
 
-const packed = (ending: string) => readdirSync(PACKAGES).filter((name) => name.endsWith(ending)).map((name) => `${PACKAGES}/${name}`);
+const packed = (ending: string) =>
+  readdirSync(PACKAGES)
+    .filter((name) => name.endsWith(ending))
+    .map((name) => `${PACKAGES}/${name}`);
 
 let [url, room, unfinished] = ["", "", 0];
 
@@ -25,13 +37,24 @@ before(async () => {
   url = (await launch("--shards", "1")).urls[0]!;
   room = await publish("chat", url);
 });
-after(() => (unfinished > 0 ? console.log(`The projects are in ${FOLDER}`) : rmSync(FOLDER, { recursive: true })));
+after(() =>
+  unfinished > 0
+    ? console.log(`The projects are in ${FOLDER}`)
+    : rmSync(FOLDER, { recursive: true }),
+);
 
 function run(cwd: string, program: string, ...args: string[]): Promise<string> {
   // The compiler that RUSTC may name is the one for WebAssembly.
-  const own = { ...env, RUSTC: undefined, SMT_WALLET_DIR: `${FOLDER}/wallet`, CARGO_TARGET_DIR: TARGET };
+  const own = {
+    ...env,
+    RUSTC: undefined,
+    SMT_WALLET_DIR: `${FOLDER}/wallet`,
+    CARGO_TARGET_DIR: TARGET,
+  };
   return new Promise((done, failed) => {
-    execFile(program, args, { cwd, env: own, timeout: 1_800_000 }, (error, out) => (error ? failed(new Error(`${error.message}\n${out}`)) : done(out)));
+    execFile(program, args, { cwd, env: own, timeout: 1_800_000 }, (error, out) =>
+      error ? failed(new Error(`${error.message}\n${out}`)) : done(out),
+    );
   });
 }
 
@@ -50,16 +73,34 @@ class Project {
 
   /** Writes the examples of a page whose names match, and returns those names. */
   examples(page: string, wanted: RegExp): string[] {
-    const text = readFileSync(`${ROOT}/docs/build/${page}.md`, "utf8").replace(/127\.0\.0\.1:910\d/g, new URL(url).host);
-    const found = [...text.matchAll(/^```\w+\n((?:\/\/|#|<!--) ([\w/.-]+\.\w+)(?: -->)?\n.*?)^```$/gms)].filter(([, , name]) => wanted.test(name!));
+    const text = readFileSync(`${ROOT}/docs/build/${page}.md`, "utf8").replace(
+      /127\.0\.0\.1:910\d/g,
+      new URL(url).host,
+    );
+    const found = [
+      ...text.matchAll(/^```\w+\n((?:\/\/|#|<!--) ([\w/.-]+\.\w+)(?: -->)?\n.*?)^```$/gms),
+    ].filter(([, , name]) => wanted.test(name!));
     assert.ok(found.length > 0, `${page}.md has no example like ${wanted}`);
     return found.map(([, code, name]) => (this.write(name!, code!), name!));
   }
 
   /** Generates the room's client, which has to import the installed package. */
   async generate(language: string, out: string) {
-    await command("object", "client", room, "--language", language, "--out", `${this.folder}/${out}`, "--rpc", url);
-    assert.ok(!["smt-client", "smt_client"].some((copy) => existsSync(`${this.folder}/${out}/${copy}`)), "no copy of the library is written");
+    await command(
+      "object",
+      "client",
+      room,
+      "--language",
+      language,
+      "--out",
+      `${this.folder}/${out}`,
+      "--rpc",
+      url,
+    );
+    assert.ok(
+      !["smt-client", "smt_client"].some((copy) => existsSync(`${this.folder}/${out}/${copy}`)),
+      "no copy of the library is written",
+    );
   }
 
   async npm(type: "module" | "commonjs", ...others: string[]) {
@@ -69,7 +110,13 @@ class Project {
 
   /** Compiles strictly, the package's own declarations too. */
   tsc(files: string[], compilerOptions: object) {
-    this.write("tsconfig.json", JSON.stringify({ files, compilerOptions: { strict: true, target: "es2022", ...compilerOptions } }));
+    this.write(
+      "tsconfig.json",
+      JSON.stringify({
+        files,
+        compilerOptions: { strict: true, target: "es2022", ...compilerOptions },
+      }),
+    );
     return this.run(resolve("node_modules/.bin/tsc"));
   }
 }
@@ -83,16 +130,35 @@ function project(name: string, use: (project: Project, context: TestContext) => 
 }
 
 /** Opens the project in Vite's development server, where StrictMode acts, and posts from one tab to another. Then builds it. */
-async function vite(app: Project, context: TestContext, main: string, plugin: string, posted: string) {
-  app.write("index.html", `<!doctype html><link rel="icon" href="data:,"><div id="app"></div><script type="module" src="/${main}"></script>`);
-  app.write("vite.config.js", `import plugin from "${plugin}";\nexport default { plugins: [plugin()], build: { target: "es2022" } };\n`);
+async function vite(
+  app: Project,
+  context: TestContext,
+  main: string,
+  plugin: string,
+  posted: string,
+) {
+  app.write(
+    "index.html",
+    `<!doctype html><link rel="icon" href="data:,"><div id="app"></div><script type="module" src="/${main}"></script>`,
+  );
+  app.write(
+    "vite.config.js",
+    `import plugin from "${plugin}";\nexport default { plugins: [plugin()], build: { target: "es2022" } };\n`,
+  );
   app.write(".env", `VITE_ROOM=${room}\n`);
   const flags = ["node_modules/vite/bin/vite.js", "--host", "127.0.0.1", "--port", "0"];
-  const server = start(flags, { cwd: app.folder, env: { ...env, NO_COLOR: "1" }, stdio: ["pipe", "pipe", "inherit"] }, process.execPath);
+  const server = start(
+    flags,
+    { cwd: app.folder, env: { ...env, NO_COLOR: "1" }, stdio: ["pipe", "pipe", "inherit"] },
+    process.execPath,
+  );
   context.after(() => server.kill());
   const page = await new Promise<string>((found, failed) => {
     server.on("exit", () => failed(new Error("Vite has ended")));
-    createInterface(server.stdout!).on("line", (line) => line.includes("http://") && found(line.match(/http:\S+/)![0]));
+    createInterface(server.stdout!).on(
+      "line",
+      (line) => line.includes("http://") && found(line.match(/http:\S+/)![0]),
+    );
   });
   await browse(async (browser) => {
     const [writer, reader] = [await browser.newPage(), await browser.newPage()];
@@ -100,12 +166,23 @@ async function vite(app: Project, context: TestContext, main: string, plugin: st
     for (const tab of [writer, reader]) {
       tab.setDefaultTimeout(120_000);
       tab.on("pageerror", (error) => complaints.push(error.message));
-      tab.on("console", (message) => ["error", "warning"].includes(message.type()) && complaints.push(message.text()));
+      tab.on(
+        "console",
+        (message) =>
+          ["error", "warning"].includes(message.type()) && complaints.push(message.text()),
+      );
       await tab.goto(page);
     }
     await writer.click("button");
     for (const tab of [writer, reader]) await tab.waitForSelector(`li:text-is("${posted}")`);
-    assert.deepEqual([complaints, await reader.locator(`li:text-is("${posted}")`).count(), await writer.getByRole("alert").count()], [[], 1, 0]);
+    assert.deepEqual(
+      [
+        complaints,
+        await reader.locator(`li:text-is("${posted}")`).count(),
+        await writer.getByRole("alert").count(),
+      ],
+      [[], 1, 0],
+    );
   });
   await app.run("node_modules/.bin/vite", "build");
 }
@@ -115,20 +192,38 @@ project("TypeScript in Node", async (app) => {
   const files = app.examples("typescript", /\.ts$/);
   for (const folder of new Set(files.map(dirname))) await app.generate("typescript", folder);
   await app.tsc(files, { module: "nodenext", lib: ["es2023"], types: ["node"] });
-  for (const file of files) await app.run("node", "--experimental-websocket", file.replace(/ts$/, "js"), room);
+  for (const file of files)
+    await app.run("node", "--experimental-websocket", file.replace(/ts$/, "js"), room);
 });
 
 project("Node with CommonJS", async (app) => {
   await app.npm("commonjs");
   const [file] = app.examples("frameworks", /\.cjs$/);
-  assert.equal(await app.run("node", "--experimental-websocket", file!, Key.make().address("smtdev")), "paid 250 for tea\n");
+  assert.equal(
+    await app.run("node", "--experimental-websocket", file!, Key.make().address("smtdev")),
+    "paid 250 for tea\n",
+  );
 });
 
 project("Vite with React in StrictMode", async (app, context) => {
-  await app.npm("module", "vite@6", "@vitejs/plugin-react@4", "react@19", "react-dom@19", "@types/react@19", "@types/react-dom@19");
+  await app.npm(
+    "module",
+    "vite@6",
+    "@vitejs/plugin-react@4",
+    "react@19",
+    "react-dom@19",
+    "@types/react@19",
+    "@types/react-dom@19",
+  );
   await app.generate("typescript", "src");
   const files = app.examples("frameworks", /room\.ts$|\.tsx$/);
-  await app.tsc(files, { module: "esnext", moduleResolution: "bundler", jsx: "react-jsx", types: ["vite/client"], noEmit: true });
+  await app.tsc(files, {
+    module: "esnext",
+    moduleResolution: "bundler",
+    jsx: "react-jsx",
+    types: ["vite/client"],
+    noEmit: true,
+  });
   await vite(app, context, "src/main.tsx", "@vitejs/plugin-react", "hello from React");
 });
 
@@ -155,12 +250,20 @@ project("Python with mypy --strict", async (app) => {
 project("Rust with tokio", async (app) => {
   for (const crate of packed(".crate")) await app.run("tar", "xzf", crate);
   // The unpacked crates stand in for the registry.
-  const patches = readdirSync(app.folder).map((folder) => `${folder.replace(/-\d.*/, "")} = { path = "${folder}" }\n`).join("");
-  const needs = 'smt-client = "*"\nsmt-object = "*"\ntokio = { version = "1", features = ["macros", "rt-multi-thread"] }\n';
-  app.write("Cargo.toml", `[package]\nname = "app"\nedition = "2024"\n\n[dependencies]\n${needs}\n[patch.crates-io]\n${patches}`);
+  const patches = readdirSync(app.folder)
+    .map((folder) => `${folder.replace(/-\d.*/, "")} = { path = "${folder}" }\n`)
+    .join("");
+  const needs =
+    'smt-client = "*"\nsmt-object = "*"\ntokio = { version = "1", features = ["macros", "rt-multi-thread"] }\n';
+  app.write(
+    "Cargo.toml",
+    `[package]\nname = "app"\nedition = "2024"\n\n[dependencies]\n${needs}\n[patch.crates-io]\n${patches}`,
+  );
   cpSync(`${ROOT}/rust-toolchain.toml`, `${app.folder}/rust-toolchain.toml`);
   await app.generate("rust", "src");
-  const programs = app.examples("rust", /\.rs$/).map((file) => readFileSync(`${app.folder}/${file}`, "utf8"));
+  const programs = app
+    .examples("rust", /\.rs$/)
+    .map((file) => readFileSync(`${app.folder}/${file}`, "utf8"));
   for (const program of programs) {
     app.write("src/main.rs", program);
     await app.run("cargo", "run", "--bin", "app", "--", room);

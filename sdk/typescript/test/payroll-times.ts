@@ -8,11 +8,14 @@ const [LIST, SINGLES, ROUNDS] = [1000, 50, 7];
 const [BOUND, GOAL] = [50, 20];
 
 const median = (values: number[]) => values.toSorted((a, b) => a - b)[values.length >> 1]!;
-const row = (first: string, ...cells: string[]) => console.log(first.padEnd(12) + cells.map((cell) => cell.padStart(18)).join(""));
+const row = (first: string, ...cells: string[]) =>
+  console.log(first.padEnd(12) + cells.map((cell) => cell.padStart(18)).join(""));
 
 const { urls } = await launch("--shards", "1");
 const employ = await employers(resolve("out/payroll-times"), urls[0]!);
-console.log(`Medians of ${ROUNDS} rounds, with idempotency keys and a journal on disk. The ratio's bound is ${BOUND}, and its goal ${GOAL}.`);
+console.log(
+  `Medians of ${ROUNDS} rounds, with idempotency keys and a journal on disk. The ratio's bound is ${BOUND}, and its goal ${GOAL}.`,
+);
 row("language", "one payment", `a list of ${LIST}`, "ratio", "lowest, highest");
 let isMissed = false;
 for (const language of LANGUAGES) {
@@ -27,8 +30,16 @@ for (const language of LANGUAGES) {
   }
   await runner.end();
   const ratios = rounds.map(({ single, list }) => list / single);
-  const times = [median(rounds.map(({ single }) => single)), median(rounds.map(({ list }) => list))].map((ms) => `${ms.toFixed(1)} ms`);
-  row(language, ...times, median(ratios).toFixed(1), `${Math.min(...ratios).toFixed(0)}, ${Math.max(...ratios).toFixed(0)}`);
+  const times = [
+    median(rounds.map(({ single }) => single)),
+    median(rounds.map(({ list }) => list)),
+  ].map((ms) => `${ms.toFixed(1)} ms`);
+  row(
+    language,
+    ...times,
+    median(ratios).toFixed(1),
+    `${Math.min(...ratios).toFixed(0)}, ${Math.max(...ratios).toFixed(0)}`,
+  );
   isMissed ||= median(ratios) > BOUND;
 }
 process.exit(Number(isMissed));

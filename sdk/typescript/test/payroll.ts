@@ -10,7 +10,12 @@ export type Line = [payee: string, amount: number, memo: string, key: string];
 
 /** A list with random payees, which lie in all shards, and amounts from 1 to 3. */
 export const payouts = (count: number, name: string): Line[] =>
-  Array.from({ length: count }, (_, at) => [addressText(randomBytes(32), "smtdev"), 1 + (at % 3), name, `${name} ${at}`]);
+  Array.from({ length: count }, (_, at) => [
+    addressText(randomBytes(32), "smtdev"),
+    1 + (at % 3),
+    name,
+    `${name} ${at}`,
+  ]);
 
 export const FUNDS = 100_000;
 
@@ -23,7 +28,11 @@ export interface Employer {
 }
 
 /** Makes an employer at a node of any network. It awaits `unfunded` before the account exists. */
-type Employ = (language: Language, url: string, unfunded?: (address: string) => Promise<unknown>) => Promise<Employer>;
+type Employ = (
+  language: Language,
+  url: string,
+  unfunded?: (address: string) => Promise<unknown>,
+) => Promise<Employer>;
 
 /** Prepares the runners in `folder`. */
 export async function employers(folder: string, url: string): Promise<Employ> {
@@ -37,7 +46,15 @@ export async function employers(folder: string, url: string): Promise<Employ> {
     await ask(url, "smt_faucet", { address, amount: String(FUNDS), timeout_ms: 60_000 });
     const start = async (endpoints: string[], journal = address) => {
       const runner = new Runner(language, `${folder}/${language}`);
-      await runner.get("connect", { endpoints, genesis: null, secret: key.export(), object, folder: journal, calls: false, signer: "key" });
+      await runner.get("connect", {
+        endpoints,
+        genesis: null,
+        secret: key.export(),
+        object,
+        folder: journal,
+        calls: false,
+        signer: "key",
+      });
       return runner;
     };
     return { key, address, start };

@@ -6,7 +6,14 @@ import { createElement as h, type ReactNode, StrictMode } from "react";
 import { flushSync } from "react-dom";
 import { createRoot, hydrateRoot } from "react-dom/client";
 import { renderToString } from "react-dom/server";
-import { optimistic, type Pages, useAnswer, useAnswerState, usePages, usePresence } from "../src/react.js";
+import {
+  optimistic,
+  type Pages,
+  useAnswer,
+  useAnswerState,
+  usePages,
+  usePresence,
+} from "../src/react.js";
 import { listOf, soon } from "./list.js";
 
 Object.assign(globalThis, { window: new Window() });
@@ -39,7 +46,9 @@ test("components share one watch, which ends with the last of them", async (cont
 test("an answer can be skipped, change its arguments, fail and recover", async (context) => {
   const [{ list, client }, { render, shows, errors }] = [await listOf(context, 3), mount(context)];
   const Count = ({ least, keepPrevious }: { least: number; keepPrevious?: boolean }) => {
-    const { value, error, isLoading } = useAnswerState(least !== 0 && client.count(least), { keepPrevious });
+    const { value, error, isLoading } = useAnswerState(least !== 0 && client.count(least), {
+      keepPrevious,
+    });
     return [value, error?.kind, isLoading].join();
   };
   assert.equal(render(h(Count, { least: 0 })), ",,false");
@@ -73,11 +82,17 @@ test("a list and an answer of one object render together", async (context) => {
   await soon(() => [list.subscribed, list.watches], [5, 3]);
   rendered.clear();
   // The first change leaves a page as it is, and the second changes both.
-  for (const rows of [[10, 20, 30, 40, 50], [20, 40, 50]]) {
+  for (const rows of [
+    [10, 20, 30, 40, 50],
+    [20, 40, 50],
+  ]) {
     list.set(rows);
     await shows(`${rows.length} of ${rows.length}`);
   }
-  assert.deepEqual([...rendered].filter((text) => text !== "6 of 6"), ["5 of 5", "3 of 3"]);
+  assert.deepEqual(
+    [...rendered].filter((text) => text !== "6 of 6"),
+    ["5 of 5", "3 of 3"],
+  );
   render();
 });
 
@@ -117,7 +132,12 @@ test("a component joins once, sends only changes, and leaves", async (context) =
 
 test("the server renders the loading state without watching, and the browser hydrates it", async (context) => {
   const { list, client } = await listOf(context, 2);
-  const Page = () => [useAnswer(client.count()), usePages(client.page).isLoading, usePresence(client.online, []).isJoined].join();
+  const Page = () =>
+    [
+      useAnswer(client.count()),
+      usePages(client.page).isLoading,
+      usePresence(client.online, []).isJoined,
+    ].join();
   const [element, errors] = [window.document.createElement("div"), [] as unknown[]];
   element.innerHTML = renderToString(h(Page));
   await client.count();

@@ -33,11 +33,41 @@ export interface Outcome {
 const STEP_MS_MAX = 90_000;
 
 /** Fills a folder with the runner of a language, and the client that it imports: that of the sampler at `object`. */
-export async function prepare(language: Language, folder: string, object: string, endpoint: string) {
-  cpSync("../cases", folder, { recursive: true, filter: (path) => !path.endsWith("sampler_client.rs") });
-  await command("object", "client", object, "--language", language, "--library", "copy", "--out", folder, "--rpc", endpoint);
+export async function prepare(
+  language: Language,
+  folder: string,
+  object: string,
+  endpoint: string,
+) {
+  cpSync("../cases", folder, {
+    recursive: true,
+    filter: (path) => !path.endsWith("sampler_client.rs"),
+  });
+  await command(
+    "object",
+    "client",
+    object,
+    "--language",
+    language,
+    "--library",
+    "copy",
+    "--out",
+    folder,
+    "--rpc",
+    endpoint,
+  );
   if (language !== "typescript") return;
-  const options = ["--ignoreConfig", "--strict", "--skipLibCheck", "--target", "es2022", "--module", "nodenext", "--types", "node"];
+  const options = [
+    "--ignoreConfig",
+    "--strict",
+    "--skipLibCheck",
+    "--target",
+    "es2022",
+    "--module",
+    "nodenext",
+    "--types",
+    "node",
+  ];
   execFileSync("node_modules/.bin/tsc", [...options, `${folder}/run.ts`], { stdio: "inherit" });
 }
 
@@ -61,7 +91,10 @@ export class Runner {
   /** Does one step. It fails as `killed` if `kill` comes first, and throws if the process crashes or hangs. */
   async do(...step: Step): Promise<Outcome> {
     this.#process.stdin!.write(`${JSON.stringify(step)}\n`);
-    const watchdog = setTimeout(() => ((this.#errors += "it hangs"), this.#process.kill("SIGKILL")), STEP_MS_MAX);
+    const watchdog = setTimeout(
+      () => ((this.#errors += "it hangs"), this.#process.kill("SIGKILL")),
+      STEP_MS_MAX,
+    );
     const line = await this.#lines.next().finally(() => clearTimeout(watchdog));
     if (!line.done) return JSON.parse(line.value);
     await this.#ended;

@@ -6,7 +6,18 @@ import { promisify } from "node:util";
 import { binary, env, EXAMPLES, python, skip, skipPython } from "./dev.js";
 
 test("the shop survives a kill", { skip: skip || skipPython }, async (context) => {
-  const options = { env: { ...env, SMT_NODE: binary, PYTHONPATH: `${resolve("../python")}:${resolve("../../node/tests")}`, PYTHONDONTWRITEBYTECODE: "1" } };
-  const { stdout } = await promisify(execFile)(python!, [`${EXAMPLES}/shop/test_shop.py`, "40"], options);
+  const options = {
+    env: {
+      ...env,
+      SMT_NODE: binary,
+      PYTHONPATH: `${resolve("../python")}:${resolve("../../node/tests")}`,
+      PYTHONDONTWRITEBYTECODE: "1",
+    },
+  };
+  const { stdout } = await promisify(execFile)(
+    python!,
+    [`${EXAMPLES}/shop/test_shop.py`, "40"],
+    options,
+  );
   context.diagnostic(stdout.trim());
 });

@@ -13,7 +13,12 @@ const root = resolve("out/templates");
 const run = (cwd: string, program: string, ...args: string[]) =>
   promisify(execFile)(program, args, {
     cwd,
-    env: { CARGO_NET_OFFLINE: "true", CARGO_TARGET_DIR: resolve("../../target"), ...env, PATH: `${dirname(resolve(binary!))}:${env.PATH}` },
+    env: {
+      CARGO_NET_OFFLINE: "true",
+      CARGO_TARGET_DIR: resolve("../../target"),
+      ...env,
+      PATH: `${dirname(resolve(binary!))}:${env.PATH}`,
+    },
   });
 
 test("each template starts a whole application", { skip: skip || skipCompiler }, async (t) => {
@@ -36,9 +41,13 @@ test("each template starts a whole application", { skip: skip || skipCompiler },
       const script = /<script[^>]* src="(.*?)"/.exec(await (await fetch(url)).text())![1]!;
       assert.match(script, /dist\//);
       await run(folder, "npm", "run", "check");
-      while (!(await fetch(new URL(script, url))).ok) await sleep(100, undefined, { signal: t.signal });
+      while (!(await fetch(new URL(script, url))).ok)
+        await sleep(100, undefined, { signal: t.signal });
       // These are the tests that run the real module.
-      assert.match((await run(folder, "cargo", "test", "--release", "--lib", "--", "--ignored")).stdout, /ok\. [1-9]\d* passed/);
+      assert.match(
+        (await run(folder, "cargo", "test", "--release", "--lib", "--", "--ignored")).stdout,
+        /ok\. [1-9]\d* passed/,
+      );
     });
   }
 });

@@ -2,7 +2,17 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { WebSocket } from "ws";
-import { addressBytes, addressText, Connection, decode, encode, Key, SharedObject, SmtError, t } from "../src/index.js";
+import {
+  addressBytes,
+  addressText,
+  Connection,
+  decode,
+  encode,
+  Key,
+  SharedObject,
+  SmtError,
+  t,
+} from "../src/index.js";
 import { signRecord } from "../src/key.js";
 import { genesisOf } from "./genesis.js";
 import { Counter, genesis, nodeInfo, refuse, serve } from "./stand-in.js";
@@ -16,7 +26,10 @@ const OPERATION =
 
 const key = Key.import("01".repeat(32));
 const connect = (...servers: { url: string }[]) =>
-  new Connection(servers.map(({ url }) => url), { WebSocket: WebSocket as unknown as typeof globalThis.WebSocket });
+  new Connection(
+    servers.map(({ url }) => url),
+    { WebSocket: WebSocket as unknown as typeof globalThis.WebSocket },
+  );
 const kind = (kind: string) => (error: unknown) => error instanceof SmtError && error.kind === kind;
 const add = (counter: SharedObject, by: number) => counter.change(2, t.tuple(t.u32), [by], t.u32);
 const total = (counter: SharedObject) => counter.ask(1, t.tuple(), [], t.u32);
@@ -28,14 +41,20 @@ test("a viewing key is no address, and is not repeated", () => {
   for (const prefix of ["smtview", "smttestview", "smtdevview"]) {
     const secret = addressText(addressBytes(PAYEE), prefix);
     for (const text of [secret, secret.toUpperCase()]) {
-      assert.throws(() => addressBytes(text), (error: Error) => kind("bad_address")(error) && !error.message.includes(text.slice(-20)));
+      assert.throws(
+        () => addressBytes(text),
+        (error: Error) => kind("bad_address")(error) && !error.message.includes(text.slice(-20)),
+      );
     }
   }
 });
 
 test("addresses are those of the node", () => {
   assert.equal(key.address("smtdev"), PAYER);
-  assert.equal(key.address("smt"), "smt1zwsumhkqpnw07erxnejhrws5dey4wnw8qx4h7q72jtudfhkkl04spdnw90");
+  assert.equal(
+    key.address("smt"),
+    "smt1zwsumhkqpnw07erxnejhrws5dey4wnw8qx4h7q72jtudfhkkl04spdnw90",
+  );
   assert.equal(addressText(addressBytes(PAYEE), "smtdev"), PAYEE);
   assert.deepEqual(addressBytes(PAYEE.toUpperCase()), addressBytes(PAYEE));
   for (let at = 0; at < PAYEE.length; at++) {
@@ -55,12 +74,18 @@ test("an operation has the bytes of the worked example", async () => {
     return { answer: "f6", ordinal: "1024" };
   });
   const connection = connect(server);
-  await new SharedObject(connection, TABLE, key).change(1, t.tuple(t.string, t.string), ["colour", "red"], t.unit);
+  await new SharedObject(connection, TABLE, key).change(
+    1,
+    t.tuple(t.string, t.string),
+    ["colour", "red"],
+    t.unit,
+  );
   // Network, lane, expiry and fuel differ, and so does the signature.
   const record = hexToBytes(sent.slice(0, -128));
   assert.equal(Buffer.from(record).readUInt32LE(), genesis.network);
   assert.equal(Buffer.from(record).readBigUInt64LE(92), 10_000_000n);
-  for (const at of [0, 68, 84, 92]) record.set(hexToBytes(OPERATION).slice(at, at === 0 ? 4 : at + 8), at);
+  for (const at of [0, 68, 84, 92])
+    record.set(hexToBytes(OPERATION).slice(at, at === 0 ? 4 : at + 8), at);
   assert.equal(bytesToHex(await signRecord(key, "smt 2026-12-22 operation", record)), OPERATION);
   connection.close();
   server.close();
@@ -68,8 +93,10 @@ test("an operation has the bytes of the worked example", async () => {
 
 test("values keep through CBOR, and wrong ones are refused", () => {
   const record = t.record<{ a: bigint; b: string | null }>({ a: t.u64, b: t.option(t.string) });
-  const both = <T>(form: { write(value: T, prefix: string): any; read(plain: any, prefix: string): T }, value: T) =>
-    assert.deepEqual(form.read(decode(encode(form.write(value, "smtdev"))), "smtdev"), value);
+  const both = <T>(
+    form: { write(value: T, prefix: string): any; read(plain: any, prefix: string): T },
+    value: T,
+  ) => assert.deepEqual(form.read(decode(encode(form.write(value, "smtdev"))), "smtdev"), value);
   both(t.bool, true);
   both(t.string, "é");
   both(t.i8, -128);
@@ -78,24 +105,39 @@ test("values keep through CBOR, and wrong ones are refused", () => {
   both(t.f64, -0.5);
   both(t.address, PAYEE);
   both(t.bytes, Uint8Array.of(0, 255));
-  for (const bytes of ["00ff", [0, 255]]) assert.deepEqual(t.bytes.write(bytes as any, ""), Uint8Array.of(0, 255));
-  for (const value of [2n ** 64n - 1n, 2n ** 64n, -(2n ** 64n), -(2n ** 64n) - 1n]) both(t.i128, value);
+  for (const bytes of ["00ff", [0, 255]])
+    assert.deepEqual(t.bytes.write(bytes as any, ""), Uint8Array.of(0, 255));
+  for (const value of [2n ** 64n - 1n, 2n ** 64n, -(2n ** 64n), -(2n ** 64n) - 1n])
+    both(t.i128, value);
   both(t.choice("Empty", "Full"), "Full");
-  both(t.list(t.tuple(t.u8, t.option(t.string))), [[1, null], [2, "x"]]);
+  both(t.list(t.tuple(t.u8, t.option(t.string))), [
+    [1, null],
+    [2, "x"],
+  ]);
   for (const value of [0n, 23n, 24n, 255n, 256n, 2n ** 53n, 2n ** 64n - 1n]) both(t.u64, value);
   for (const value of [-1n, -(2n ** 63n), 2n ** 63n - 1n]) both(t.i64, value);
   both(record, { a: 5n, b: null });
   assert.deepEqual(record.read([7], ""), { a: 7n, b: null });
   assert.deepEqual(record.read([7, "x", "newer"], ""), { a: 7n, b: "x" });
-  assert.deepEqual(encode(t.f64.write(-Math.sqrt(-1), "")), Uint8Array.of(0xfb, 0x7f, 0xf8, 0, 0, 0, 0, 0, 0));
+  assert.deepEqual(
+    encode(t.f64.write(-Math.sqrt(-1), "")),
+    Uint8Array.of(0xfb, 0x7f, 0xf8, 0, 0, 0, 0, 0, 0),
+  );
   assert.deepEqual(encode(t.f64.write(3, "")), Uint8Array.of(0xfb, 0x40, 8, 0, 0, 0, 0, 0, 0));
 
-  const refused = (write: () => unknown, text: RegExp) => assert.throws(write, (error: SmtError) => error.kind === "invalid_value" && text.test(error.message));
+  const refused = (write: () => unknown, text: RegExp) =>
+    assert.throws(
+      write,
+      (error: SmtError) => error.kind === "invalid_value" && text.test(error.message),
+    );
   refused(() => t.u8.write(256, ""), /^a whole number from 0 to 255 is needed, not 256$/);
   refused(() => t.i32.write(0.5, ""), /0\.5/);
   refused(() => t.u64.write(5 as any, ""), /a bigint/);
   refused(() => t.u64.write(-1n, ""), /-1n/);
-  refused(() => t.tuple(t.u8, record).write([1, { a: 1n } as any], ""), /^item 1: b: a text is needed, not undefined$/);
+  refused(
+    () => t.tuple(t.u8, record).write([1, { a: 1n } as any], ""),
+    /^item 1: b: a text is needed, not undefined$/,
+  );
   refused(() => t.bytes.write("0ff" as any, ""), /hex digits/);
   refused(() => t.bytes.write([1, 256] as any, ""), /^item 1: .* not 256$/);
   refused(() => t.byteArray(2).write(Uint8Array.of(1, 2, 3), ""), /2 bytes is needed, not 3 bytes/);
@@ -106,28 +148,39 @@ test("values keep through CBOR, and wrong ones are refused", () => {
   refused(() => t.map(t.string, t.u8).write({ a: 1 } as any, ""), /a Map/);
   refused(() => t.variants(["A", { b: t.u8 }]).write({ tag: "A", value: {} }, ""), /^A: b: /);
   refused(() => t.choice("a", "b").write("c" as any, ""), /one of a, b/);
-  for (const bytes of ["", "ff", "8201", "0101", "a0", "1c", "62ff"]) assert.throws(() => decode(Buffer.from(bytes, "hex")));
+  for (const bytes of ["", "ff", "8201", "0101", "a0", "1c", "62ff"])
+    assert.throws(() => decode(Buffer.from(bytes, "hex")));
 });
 
 test("calls take effect exactly once and in order, whatever is cut", async () => {
   const counter = new Counter(0.005);
   const servers = [await serve(counter.answer), await serve(counter.answer)];
   const connections = [connect(...servers), connect(...servers.reverse())];
-  const [ann, bob] = connections.map((connection) => new SharedObject(connection, TABLE, Key.make())) as [SharedObject, SharedObject];
+  const [ann, bob] = connections.map(
+    (connection) => new SharedObject(connection, TABLE, Key.make()),
+  ) as [SharedObject, SharedObject];
   const seen: number[] = [];
   const stop = ann.operations(0n).watch((operation) => seen.push(Number(operation.ordinal) / 1024));
   const cuts = setInterval(() => servers[Math.floor(2 * Math.random())]!.cut(), 100);
-  const answers = await Promise.all(Array.from({ length: 400 }, (_, at) => add(at % 2 ? ann : bob, at * 1000 + 1)));
+  const answers = await Promise.all(
+    Array.from({ length: 400 }, (_, at) => add(at % 2 ? ann : bob, at * 1000 + 1)),
+  );
   clearInterval(cuts);
   const sum = answers.reduce((sum, _, at) => sum + at * 1000 + 1, 0);
   assert.deepEqual([counter.total, counter.log.length], [sum, 400]);
   for (const odd of [0, 1]) {
     const own = counter.log.map(({ by }) => (by - 1) / 1000).filter((at) => at % 2 === odd);
-    assert.deepEqual(own, Array.from({ length: 200 }, (_, at) => 2 * at + odd));
+    assert.deepEqual(
+      own,
+      Array.from({ length: 200 }, (_, at) => 2 * at + odd),
+    );
   }
   await until(() => seen.length >= 400);
   stop();
-  assert.deepEqual(seen, counter.log.map((_, at) => at + 1));
+  assert.deepEqual(
+    seen,
+    counter.log.map((_, at) => at + 1),
+  );
   connections.forEach((connection) => connection.close());
   servers.forEach((server) => server.close());
 });
@@ -145,7 +198,11 @@ test("two clients with one key do not meet", async () => {
     }),
   );
   assert.deepEqual([counter.total, counter.log.length], [280, 280]);
-  for (const answers of order) assert.deepEqual(answers, answers.toSorted((a, b) => a - b));
+  for (const answers of order)
+    assert.deepEqual(
+      answers,
+      answers.toSorted((a, b) => a - b),
+    );
   connections.forEach((connection) => connection.close());
   server.close();
 });
@@ -167,7 +224,9 @@ test("a refusal has the program's word as kind, and is not repeated", async () =
 
 /** Lane, seq and expiry in milliseconds. */
 const place = (operation: string) => {
-  const [lane, seq, expires] = [68, 76, 84].map((at) => Buffer.from(operation, "hex").readBigUInt64LE(at));
+  const [lane, seq, expires] = [68, 76, 84].map((at) =>
+    Buffer.from(operation, "hex").readBigUInt64LE(at),
+  );
   return { lane, seq: Number(seq), expires: Number(expires! / 1000n) };
 };
 
@@ -190,7 +249,10 @@ test("no answer makes a client sign a call again, and one without an outcome end
     error = refuse(word);
     await assert.rejects(add(object, 5), kind(word));
   }
-  assert.deepEqual(sent.map((operation) => place(operation).seq), [0, 1, 2, 0, 0]);
+  assert.deepEqual(
+    sent.map((operation) => place(operation).seq),
+    [0, 1, 2, 0, 0],
+  );
   assert.equal(new Set(sent.map((operation) => place(operation).lane)).size, 3);
   connection.close();
   server.close();
@@ -220,7 +282,11 @@ test("a call expires by the shard's time, and one without an answer ends as unkn
   ahead = 87_000_000;
   await assert.rejects(add(object, 5), kind("wrong_clock"));
   [ahead, isDown] = [0, true];
-  await assert.rejects(add(object, 5), (error: SmtError) => error.kind === "outcome_unknown" && !error.retryable && error.details.operation === sent[0]);
+  await assert.rejects(
+    add(object, 5),
+    (error: SmtError) =>
+      error.kind === "outcome_unknown" && !error.retryable && error.details.operation === sent[0],
+  );
   assert.deepEqual([sent.length, new Set(sent).size], [3, 1]);
   connection.close();
   server.close();
@@ -228,7 +294,9 @@ test("a call expires by the shard's time, and one without an answer ends as unkn
 
 test("each shard has its own time, which may jump ahead and then run at half speed", async (context) => {
   const [network, now] = [genesisOf({ level: 1 }), Date.now];
-  const [first, last] = [0, 255].map((byte) => addressText(new Uint8Array(32).fill(byte), "smtdev")) as [string, string];
+  const [first, last] = [0, 255].map((byte) =>
+    addressText(new Uint8Array(32).fill(byte), "smtdev"),
+  ) as [string, string];
   let [ahead, passed, sent] = [0, 0, ""];
   context.mock.method(Date, "now", () => now() + passed);
   const timeOf = (object: string) => Date.now() + (object === last ? ahead : 0);
@@ -302,7 +370,10 @@ test("errors of a watched getter, and of the subscription, are reported", async 
   });
   const connection = connect(server);
   const heard: unknown[] = [];
-  total(new SharedObject(connection, TABLE)).watch((total) => heard.push(total), (error) => heard.push(error.kind));
+  total(new SharedObject(connection, TABLE)).watch(
+    (total) => heard.push(total),
+    (error) => heard.push(error.kind),
+  );
   await until(() => heard.length === 3);
   assert.deepEqual(heard, ["empty", 5, "unknown_object"]);
   connection.close();
@@ -321,7 +392,10 @@ test("a watch leaves an endpoint that is behind, and reports it if there is no o
   const other = await serve(new Counter().answer);
   const [connections, heard] = [[connect(cutOff, other), connect(cutOff)], [[], []] as unknown[][]];
   connections.forEach((connection, at) => {
-    total(new SharedObject(connection, TABLE)).watch((total) => heard[at]!.push(total), (error) => heard[at]!.push(error.kind));
+    total(new SharedObject(connection, TABLE)).watch(
+      (total) => heard[at]!.push(total),
+      (error) => heard[at]!.push(error.kind),
+    );
   });
   await until(() => heard.every(({ length }) => length === 1));
   const [start, now] = [Date.now(), Date.now];
@@ -343,7 +417,10 @@ test("another network at the same endpoint ends watches and requests, until the 
   const connection = connect(server);
   const heard: string[] = [];
   await connection.info();
-  total(new SharedObject(connection, TABLE)).watch(() => {}, (error) => heard.push(error.kind));
+  total(new SharedObject(connection, TABLE)).watch(
+    () => {},
+    (error) => heard.push(error.kind),
+  );
   hash = "01".repeat(32);
   server.cut();
   await until(() => heard.length === 1);

@@ -19,22 +19,47 @@ const [PAYER, PAYEE] = [example("payer's address, text"), example("payee's addre
 const bytes = (name: string) => hexToBytes(example(name));
 const vectors = (path: string) => JSON.parse(readFileSync(`../../${path}.json`, "utf8"));
 const records = vectors("consensus/types/vectors/records");
-const ofRecords = () => verifyGenesis(genesisOf({ network: 7, level: 1, replicas: records.committee.members.slice(8).match(/.{384}/g) }));
+const ofRecords = () =>
+  verifyGenesis(
+    genesisOf({
+      network: 7,
+      level: 1,
+      replicas: records.committee.members.slice(8).match(/.{384}/g),
+    }),
+  );
 
 /** Copies of some bytes, each with another bit flipped. */
 function* flips(original: Uint8Array, stepBits: number) {
-  for (let bit = 0; bit < 8 * original.length; bit += stepBits) yield original.map((byte, at) => (at === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte));
+  for (let bit = 0; bit < 8 * original.length; bit += stepBits)
+    yield original.map((byte, at) => (at === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte));
 }
 
 test("a genesis is known by its file, whatever else the reply says", () => {
   const [hash, root] = [example("genesis hash"), example("root of the global cut")];
-  const reply = { file: example("genesis file"), root, hash, network: 2 ** 31, address_prefix: "smtdev" };
+  const reply = {
+    file: example("genesis file"),
+    root,
+    hash,
+    network: 2 ** 31,
+    address_prefix: "smtdev",
+  };
   const { network, kind, address_prefix, level, isDevelopment } = verifyGenesis(reply, hash);
-  assert.deepEqual([network, kind, address_prefix, level, isDevelopment], [7, "value", "smt", 1, false]);
+  assert.deepEqual(
+    [network, kind, address_prefix, level, isDevelopment],
+    [7, "value", "smt", 1, false],
+  );
   for (const file of flips(bytes("genesis file"), 101)) {
-    assert.throws(() => verifyGenesis({ ...reply, file: bytesToHex(file) }, hash), { kind: "wrong_network" });
+    assert.throws(() => verifyGenesis({ ...reply, file: bytesToHex(file) }, hash), {
+      kind: "wrong_network",
+    });
   }
-  for (const other of [null, {}, { ...reply, root: hash }, { ...reply, verifying_key_hash: root }, { ...reply, file: 1 }]) {
+  for (const other of [
+    null,
+    {},
+    { ...reply, root: hash },
+    { ...reply, verifying_key_hash: root },
+    { ...reply, file: 1 },
+  ]) {
     assert.throws(() => verifyGenesis(other, hash), { kind: "wrong_network" });
   }
   assert.equal(verifyGenesis(genesisOf({ network: 7 })).isDevelopment, false);
@@ -43,34 +68,77 @@ test("a genesis is known by its file, whatever else the reply says", () => {
 });
 
 test("a genesis has one key for proofs or two", () => {
-  const [step, join, { file, root }] = ["aa".repeat(296), "bb".repeat(296), genesisOf({ level: 1 })];
-  for (const [purpose, keys] of [[`02${step}00`, step], [`02${step}01${join}`, step + join], [`0301${step}01${join}`, step + join]]) {
-    const { level, verifyingKey } = verifyGenesis({ file: file.slice(0, 8) + purpose + file.slice(10), root });
+  const [step, join, { file, root }] = [
+    "aa".repeat(296),
+    "bb".repeat(296),
+    genesisOf({ level: 1 }),
+  ];
+  for (const [purpose, keys] of [
+    [`02${step}00`, step],
+    [`02${step}01${join}`, step + join],
+    [`0301${step}01${join}`, step + join],
+  ]) {
+    const { level, verifyingKey } = verifyGenesis({
+      file: file.slice(0, 8) + purpose + file.slice(10),
+      root,
+    });
     assert.deepEqual([level, bytesToHex(verifyingKey!.bytes)], [1, keys]);
   }
 });
 
 test("exactly the signatures that the node accepts are valid", () => {
-  for (const { what, public: key, digest, signature, valid } of vectors("consensus/crypto/vectors/ed25519").signatures) {
+  for (const { what, public: key, digest, signature, valid } of vectors(
+    "consensus/crypto/vectors/ed25519",
+  ).signatures) {
     assert.equal(isSigned(hexToBytes(signature), hexToBytes(digest), hexToBytes(key)), valid, what);
   }
 });
 
 test("a payment has the bytes of the worked example", async () => {
-  const record = paymentRecord(7, key.publicKey, 0n, { payee: addressBytes(PAYEE), amount: 1000n, memo: utf8ToBytes("tea") }, new Uint8Array(8));
-  assert.equal(bytesToHex(await signRecord(key, PAYMENT_CONTEXT, record)), example("signed payment"));
+  const record = paymentRecord(
+    7,
+    key.publicKey,
+    0n,
+    { payee: addressBytes(PAYEE), amount: 1000n, memo: utf8ToBytes("tea") },
+    new Uint8Array(8),
+  );
+  assert.equal(
+    bytesToHex(await signRecord(key, PAYMENT_CONTEXT, record)),
+    example("signed payment"),
+  );
 });
 
 test("the receipt of the worked example holds, and none with a flipped bit does", () => {
   const { verifyReceipt } = verifyGenesis(genesisOf({ network: 7 }));
   const receipt = example("receipt");
-  const terms = { payer: PAYER, payee: PAYEE, amount: 1000n, memo: utf8ToBytes("tea"), memoText: "tea", seq: 0n };
-  assert.deepEqual(verifyReceipt(receipt), { id: example("id"), ...terms, epoch: 5n, receipt, signers: [0, 2], served: { since: 0n } });
-  for (const flipped of flips(bytes("receipt"), 13)) assert.throws(() => verifyReceipt(flipped), { kind: "bad_receipt" });
+  const terms = {
+    payer: PAYER,
+    payee: PAYEE,
+    amount: 1000n,
+    memo: utf8ToBytes("tea"),
+    memoText: "tea",
+    seq: 0n,
+  };
+  assert.deepEqual(verifyReceipt(receipt), {
+    id: example("id"),
+    ...terms,
+    epoch: 5n,
+    receipt,
+    signers: [0, 2],
+    served: { since: 0n },
+  });
+  for (const flipped of flips(bytes("receipt"), 13))
+    assert.throws(() => verifyReceipt(flipped), { kind: "bad_receipt" });
   assert.throws(() => verifyReceipt(receipt.slice(0, -2)), /cut short/);
   assert.throws(() => verifyReceipt(`${receipt}00`), /more than it should/);
-  const replicas = records.committee.members.slice(8).match(/.{384}/g).toReversed();
-  assert.throws(() => verifyGenesis(genesisOf({ network: 7, replicas })).verifyReceipt(receipt), /another committee/);
+  const replicas = records.committee.members
+    .slice(8)
+    .match(/.{384}/g)
+    .toReversed();
+  assert.throws(
+    () => verifyGenesis(genesisOf({ network: 7, replicas })).verifyReceipt(receipt),
+    /another committee/,
+  );
 });
 
 test("receipts of three committees hold with their hand-overs, and none with a flipped bit does", () => {
@@ -78,22 +146,34 @@ test("receipts of three committees hold with their hand-overs, and none with a f
   const { verifyReceipt } = ofRecords();
   for (const { bytes, epoch, since, until } of seats.receipts) {
     const found = verifyReceipt(bytes);
-    assert.deepEqual([found.epoch, found.served.since, found.served.until], [epoch, since, until].map((value) => value === null ? undefined : BigInt(value)));
+    assert.deepEqual(
+      [found.epoch, found.served.since, found.served.until],
+      [epoch, since, until].map((value) => (value === null ? undefined : BigInt(value))),
+    );
   }
   const [first, second] = seats.hand_overs as [string, string];
   const receipt: string = seats.receipts[1].bytes;
-  const listing = (...all: string[]) => receipt.slice(0, receipt.indexOf(first) - 8) + `0${all.length}000000${all.join("")}`;
+  const listing = (...all: string[]) =>
+    receipt.slice(0, receipt.indexOf(first) - 8) + `0${all.length}000000${all.join("")}`;
   assert.deepEqual(verifyReceipt(listing(first)).served, { since: 4n });
   assert.throws(() => verifyReceipt(listing()), /another committee/);
   assert.throws(() => verifyReceipt(listing(second)), /closes another committee/);
   // Only the header's `next` vouches for the new keys.
-  assert.throws(() => verifyReceipt(listing(first.slice(0, -384) + second.slice(-3 * 384, -2 * 384))), /other members/);
+  assert.throws(
+    () => verifyReceipt(listing(first.slice(0, -384) + second.slice(-3 * 384, -2 * 384))),
+    /other members/,
+  );
   const signatures = (receipt.indexOf(first) + first.length) / 2 - (4 + 3 * 192) - 2 * 129;
   for (let at = receipt.indexOf(first) / 2 - 4; at < listing(first).length / 2; at += 7) {
     const isJub = at >= signatures && at < signatures + 2 * 129 && (at - signatures) % 129 > 64;
     const flipped = hexToBytes(listing(first));
     flipped[at]! ^= 1 << (at & 7);
-    if (!isJub) assert.throws(() => verifyReceipt(bytesToHex(flipped)), { kind: "bad_receipt" }, `byte ${at}`);
+    if (!isJub)
+      assert.throws(
+        () => verifyReceipt(bytesToHex(flipped)),
+        { kind: "bad_receipt" },
+        `byte ${at}`,
+      );
   }
 });
 
@@ -101,13 +181,19 @@ test("a header needs a quorum, and one of a committee that has closed is not bel
   const reader = new Reader(hexToBytes(records.header.certified));
   const header = readHeader(reader);
   reader.take(4);
-  const signatures = reader.list(3, () => ({ replica: reader.number(1), signature: reader.take(128).subarray(0, 64) }));
+  const signatures = reader.list(3, () => ({
+    replica: reader.number(1),
+    signature: reader.take(128).subarray(0, 64),
+  }));
   const network = ofRecords();
   const succession = network.succession(0);
   succession.certify(header, signatures);
   assert.throws(() => succession.certify(header, signatures.slice(1)), /not a quorum/);
   assert.throws(() => succession.certify(header, [signatures[0]!, signatures[0]!]), /out of order/);
-  assert.throws(() => succession.certify({ ...header, digest: header.stateRoot }, signatures), /has not signed/);
+  assert.throws(
+    () => succession.certify({ ...header, digest: header.stateRoot }, signatures),
+    /has not signed/,
+  );
   assert.throws(() => network.succession(1).certify(header, signatures), /another committee/);
 
   const closing = readHandOver(new Reader(hexToBytes(records.seats.hand_overs[0])));
@@ -126,43 +212,80 @@ test("a hand-over that one wallet has verified protects the next one with that j
     smt_getAccount: { balance: "1", next_seq: "9" },
     smt_getProof: { header: records.header.bytes, signatures: [], proof: "" },
   };
-  const once = { call: async (method: string) => replies[method], repeat: (attempt: () => unknown) => attempt() };
-  const sender = (journal: Journal) => new Sender(once as any, ofRecords(), payment.payerKey, journal);
+  const once = {
+    call: async (method: string) => replies[method],
+    repeat: (attempt: () => unknown) => attempt(),
+  };
+  const sender = (journal: Journal) =>
+    new Sender(once as any, ofRecords(), payment.payerKey, journal);
   const [journal, deadline] = [Journal.inMemory(), new Deadline()];
   await assert.rejects(sender(journal).prepare(undefined, deadline), /not a quorum/);
-  assert.equal((await sender(journal).settle([{ number: 0, place: 0, count: 1, payment }], [], deadline)).cause, undefined);
+  assert.equal(
+    (await sender(journal).settle([{ number: 0, place: 0, count: 1, payment }], [], deadline))
+      .cause,
+    undefined,
+  );
   await assert.rejects(sender(journal).prepare(undefined, deadline), /closed since/);
 });
 
 test("every trie proof of the vectors shows its value or its absence", () => {
-  const tries = new Map<string, any>(vectors("trie/vectors/roots").map((trie: any) => [trie.name, trie]));
+  const tries = new Map<string, any>(
+    vectors("trie/vectors/roots").map((trie: any) => [trie.name, trie]),
+  );
   for (const { trie, key, encoded } of vectors("trie/vectors/proofs")) {
     const { hash, sum, root_depth, entries } = tries.get(trie);
-    const value = provenValue(hexToBytes(encoded), { hash: hexToBytes(hash), sum: BigInt(sum), depth: root_depth }, hexToBytes(key));
-    assert.equal(value && bytesToHex(value), entries.find((entry: any) => entry.key === key)?.value, `${trie}: ${key}`);
+    const value = provenValue(
+      hexToBytes(encoded),
+      { hash: hexToBytes(hash), sum: BigInt(sum), depth: root_depth },
+      hexToBytes(key),
+    );
+    assert.equal(
+      value && bytesToHex(value),
+      entries.find((entry: any) => entry.key === key)?.value,
+      `${trie}: ${key}`,
+    );
   }
 });
 
 test("the account proofs and seq proofs of the worked example hold, and none with a flipped bit does", () => {
   const [payer, state] = [addressBytes(PAYER), { stateRoot: bytes("state root"), epoch: 1n }];
   assert.equal(provenAccount(bytes("account proof"), state, payer, 0).nextSeq, 1n);
-  assert.equal(provenAccount(bytes("absence proof"), state, new Uint8Array(32).fill(0xee), 0).nextSeq, 0n);
-  assert.throws(() => provenAccount(bytes("absence proof"), state, payer, 0), { kind: "bad_proof" });
-  for (const proof of flips(bytes("account proof"), 5)) assert.throws(() => provenAccount(proof, state, payer, 0), { kind: "bad_proof" });
+  assert.equal(
+    provenAccount(bytes("absence proof"), state, new Uint8Array(32).fill(0xee), 0).nextSeq,
+    0n,
+  );
+  assert.throws(() => provenAccount(bytes("absence proof"), state, payer, 0), {
+    kind: "bad_proof",
+  });
+  for (const proof of flips(bytes("account proof"), 5))
+    assert.throws(() => provenAccount(proof, state, payer, 0), { kind: "bad_proof" });
 
   const later = { stateRoot: bytes("state root of the seq proofs"), epoch: 3n };
   assert.deepEqual(provenConsumer(bytes("seq proof of seq 0"), later, payer, 0n), bytes("id"));
   assert.equal(provenConsumer(bytes("seq proof of seq 1"), later, payer, 1n), undefined);
-  assert.throws(() => provenConsumer(bytes("seq proof of seq 1"), later, payer, 0n), { kind: "bad_proof" });
-  for (const proof of flips(bytes("seq proof of seq 0"), 5)) assert.throws(() => provenConsumer(proof, later, payer, 0n), { kind: "bad_proof" });
+  assert.throws(() => provenConsumer(bytes("seq proof of seq 1"), later, payer, 0n), {
+    kind: "bad_proof",
+  });
+  for (const proof of flips(bytes("seq proof of seq 0"), 5))
+    assert.throws(() => provenConsumer(proof, later, payer, 0n), { kind: "bad_proof" });
 });
 
 test("a genesis file may end with a pool, after its currency", () => {
   const reply = genesisOf();
   const ending = (hex: string) => verifyGenesis({ ...reply, file: reply.file + hex });
   const [named, pool] = ["0202000000417506", `03${"ab".repeat(32 + 576 + 32)}`];
-  assert.deepEqual([pool, named + pool].map((hex) => ending(hex).currency), [undefined, { name: "Au", decimals: 6 }]);
-  for (const hex of ["03", pool.slice(0, -2), `${pool}00`, pool + named, pool + pool, `04${pool.slice(2)}`]) {
+  assert.deepEqual(
+    [pool, named + pool].map((hex) => ending(hex).currency),
+    [undefined, { name: "Au", decimals: 6 }],
+  );
+  for (const hex of [
+    "03",
+    pool.slice(0, -2),
+    `${pool}00`,
+    pool + named,
+    pool + pool,
+    `04${pool.slice(2)}`,
+  ]) {
     assert.throws(() => ending(hex), { kind: "wrong_network" }, hex);
   }
 });
@@ -171,10 +294,26 @@ test("a genesis file may end with a currency, in one form", () => {
   const reply = genesisOf();
   const ending = (hex: string) => verifyGenesis({ ...reply, file: reply.file + hex });
   const named = "0202000000417506";
-  assert.deepEqual(["", "01", named, `01${named}`].map(ending).map(({ isClosed, currency }) => [isClosed, currency]), [
-    [false, undefined], [true, undefined], [false, { name: "Au", decimals: 6 }], [true, { name: "Au", decimals: 6 }],
-  ]);
-  for (const hex of ["00", "0101", "02", `${named}01`, "020000000006", "0202000000413106", "0202000000417513"]) {
+  assert.deepEqual(
+    ["", "01", named, `01${named}`]
+      .map(ending)
+      .map(({ isClosed, currency }) => [isClosed, currency]),
+    [
+      [false, undefined],
+      [true, undefined],
+      [false, { name: "Au", decimals: 6 }],
+      [true, { name: "Au", decimals: 6 }],
+    ],
+  );
+  for (const hex of [
+    "00",
+    "0101",
+    "02",
+    `${named}01`,
+    "020000000006",
+    "0202000000413106",
+    "0202000000417513",
+  ]) {
     assert.throws(() => ending(hex), { kind: "wrong_network" }, hex);
   }
 });

@@ -1,7 +1,25 @@
 import { shardOf, shardWord } from "../../../../sdk/typescript/src/committee.js";
 import { addressBytes } from "../../../../sdk/typescript/src/index.js";
 import { type NodeInfo } from "../rpc.js";
-import { Amount, Card, Columns, counted, grouped, href, Id, isObject, Money, Notice, Page, Reported, Stat, Stats, Time, Trouble, useCurrency } from "../ui.js";
+import {
+  Amount,
+  Card,
+  Columns,
+  counted,
+  grouped,
+  href,
+  Id,
+  isObject,
+  Money,
+  Notice,
+  Page,
+  Reported,
+  Stat,
+  Stats,
+  Time,
+  Trouble,
+  useCurrency,
+} from "../ui.js";
 import { Claim, ProofDates, Statement, Unproven, Unverified, useProvenAccount } from "../verify.js";
 import { Balance, type Balances, Contradiction, useBalances } from "./balance.js";
 import { Payments } from "./history.js";
@@ -12,10 +30,15 @@ const SignedState = ({ of: { signed, unverified } }: { of: Balances }) => (
       <Statement
         of={signed}
         show={({ balance, epoch, timeUs }) => (
-          <>This browser has checked the signatures: in epoch {grouped(epoch)} it had <Money of={balance} />. That state is from <Time us={timeUs} />.</>
+          <>
+            This browser has checked the signatures: in epoch {grouped(epoch)} it had{" "}
+            <Money of={balance} />. That state is from <Time us={timeUs} />.
+          </>
         )}
       />
-    ) : <Unverified of={unverified} what="The signed state" />}
+    ) : (
+      <Unverified of={unverified} what="The signed state" />
+    )}
   </Card>
 );
 
@@ -28,12 +51,21 @@ function ProvenState({ address, waits }: { address: string; waits: boolean }) {
           of={proof}
           show={({ account: { epoch, exists, balance }, ...shown }) => (
             <>
-              This browser has checked the proof: in epoch {grouped(epoch)} {exists ? <>it had <Money of={balance} /></> : "it did not exist"}.{" "}
-              <ProofDates of={shown} />
+              This browser has checked the proof: in epoch {grouped(epoch)}{" "}
+              {exists ? (
+                <>
+                  it had <Money of={balance} />
+                </>
+              ) : (
+                "it did not exist"
+              )}
+              . <ProofDates of={shown} />
             </>
           )}
         />
-      ) : <Unproven of={error} what="account" />}
+      ) : (
+        <Unproven of={error} what="account" />
+      )}
     </Card>
   );
 }
@@ -43,27 +75,62 @@ export function AccountPage({ address, info: { level } }: { address: string; inf
   const currency = useCurrency();
   const { live, error, signed, unverified, agree, isContradicted } = balances;
   const head = { title: "Account", subtitle: <Id of={address} full /> };
-  if (!live) return <Page {...head}><Trouble of={error} what="This account" /></Page>;
+  if (!live)
+    return (
+      <Page {...head}>
+        <Trouble of={error} what="This account" />
+      </Page>
+    );
   const shard = shardWord(shardOf(addressBytes(address), level), level);
   const current = agree || isContradicted ? signed : undefined;
   return (
-    <Page {...head} kind={<a href={href("shard", shard)}>Shard {shard}</a>} actions={isObject(address) && <a class="button" href={href("object", address)}>Open the object</a>}>
+    <Page
+      {...head}
+      kind={<a href={href("shard", shard)}>Shard {shard}</a>}
+      actions={
+        isObject(address) && (
+          <a class="button" href={href("object", address)}>
+            Open the object
+          </a>
+        )
+      }
+    >
       <Contradiction of={balances} />
-      {error?.is("unknown_account") && !isContradicted && <Notice>The node reports that this address has never been paid.</Notice>}
+      {error?.is("unknown_account") && !isContradicted && (
+        <Notice>The node reports that this address has never been paid.</Notice>
+      )}
       <Stats>
-        <Stat label="Balance" note={signed && !current ? "Differs from the last signed state" : !currency && "In base units"}><Balance of={balances} /></Stat>
-        <Stat label="On its way here" note={`${counted(live.incoming.length, "payment")} from other shards`}>
-          <Money of={live.incoming.reduce((sum, { amount }) => sum + BigInt(amount), 0n)} /> <Reported />
+        <Stat
+          label="Balance"
+          note={
+            signed && !current ? "Differs from the last signed state" : !currency && "In base units"
+          }
+        >
+          <Balance of={balances} />
+        </Stat>
+        <Stat
+          label="On its way here"
+          note={`${counted(live.incoming.length, "payment")} from other shards`}
+        >
+          <Money of={live.incoming.reduce((sum, { amount }) => sum + BigInt(amount), 0n)} />{" "}
+          <Reported />
         </Stat>
         {!isObject(address) && (
           <Stat label="Payments made" note="Also the number of its next payment">
-            <Claim of={current} show={({ nextSeq }) => <Amount of={nextSeq} />} otherwise={<Amount of={live.next_seq} />} />
+            <Claim
+              of={current}
+              show={({ nextSeq }) => <Amount of={nextSeq} />}
+              otherwise={<Amount of={live.next_seq} />}
+            />
           </Stat>
         )}
       </Stats>
       <Columns>
         <SignedState of={balances} />
-        <ProvenState address={address} waits={!signed && (!unverified || unverified.is("unverifiable"))} />
+        <ProvenState
+          address={address}
+          waits={!signed && (!unverified || unverified.is("unverifiable"))}
+        />
       </Columns>
       <Payments address={address} />
     </Page>

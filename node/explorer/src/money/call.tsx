@@ -21,21 +21,41 @@ const UNDESCRIBED: Description = { name: "", text: "", state: [], methods: [] };
 /** The present descriptions of some objects, as the node reports them. An object that is gone has no methods. */
 export function useDescriptions(objects: string[]): (object: string) => Description {
   const distinct = [...new Set(objects)].sort();
-  const describe = async (object: string): Promise<Description> => JSON.parse((await call<{ description: string }>("smt_getObject", { object })).description);
-  const { reply } = useAsked(() => Promise.all(distinct.map((object) => describe(object).catch(() => UNDESCRIBED))), distinct.join());
+  const describe = async (object: string): Promise<Description> =>
+    JSON.parse((await call<{ description: string }>("smt_getObject", { object })).description);
+  const { reply } = useAsked(
+    () => Promise.all(distinct.map((object) => describe(object).catch(() => UNDESCRIBED))),
+    distinct.join(),
+  );
   return (object) => reply?.[distinct.indexOf(object)] ?? UNDESCRIBED;
 }
 
 /** What a payment asks for, if its payee is a registry. */
 export function purchaseOf(hex: string, payee: string, network?: Network) {
-  const purchase = network?.prices && isObject(payee) ? readPurchase(memo(hex), network.address_prefix) : undefined;
+  const purchase =
+    network?.prices && isObject(payee)
+      ? readPurchase(memo(hex), network.address_prefix)
+      : undefined;
   if (!purchase || registryOf(network!, payee) !== payee) return undefined;
-  return <>{purchase.goods} for {purchase.holder ? <Address of={purchase.holder} /> : "the payer"}</>;
+  return (
+    <>
+      {purchase.goods} for {purchase.holder ? <Address of={purchase.holder} /> : "the payer"}
+    </>
+  );
 }
 
 /** A memo as text, as a purchase or as a call. `description` is that of the payee, if that is an object. */
-export function Memo({ hex, payee, description }: { hex: string; payee: string; description?: Description }) {
+export function Memo({
+  hex,
+  payee,
+  description,
+}: {
+  hex: string;
+  payee: string;
+  description?: Description;
+}) {
   const [called, network] = [callOf(hex), useContext(NetworkContext)];
-  if (!description || !called) return purchaseOf(hex, payee, network) ?? <Foreign text={memo(hex)} />;
+  if (!description || !called)
+    return purchaseOf(hex, payee, network) ?? <Foreign text={memo(hex)} />;
   return network ? <CallText of={called} description={description} /> : <i class="quiet">a call</i>;
 }

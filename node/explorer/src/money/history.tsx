@@ -1,66 +1,143 @@
 import { replyId } from "../../../../sdk/typescript/src/outcome.js";
 import { useReply } from "../net.js";
 import { type History } from "../rpc.js";
-import { Address, Amount, Badge, Card, type Column, Foreign, foreign, hashOf, Id, isObject, Money, Pager, Reported, Table, Trouble, useCursors } from "../ui.js";
+import {
+  Address,
+  Amount,
+  Badge,
+  Card,
+  type Column,
+  Foreign,
+  foreign,
+  hashOf,
+  Id,
+  isObject,
+  Money,
+  Pager,
+  Reported,
+  Table,
+  Trouble,
+  useCursors,
+} from "../ui.js";
 import { type Description } from "../workbench/description.js";
 import { callOf, Memo, useDescriptions } from "./call.js";
 
 type Entry = History["entries"][number];
 
 /** Only a signed payment has a view of its own. */
-function nameOf({ id, direction, counterparty, collected, returned, epoch = "" }: Entry, address: string) {
-  if (collected) return <>fees and gas of epoch <Amount of={epoch} /></>;
+function nameOf(
+  { id, direction, counterparty, collected, returned, epoch = "" }: Entry,
+  address: string,
+) {
+  if (collected)
+    return (
+      <>
+        fees and gas of epoch <Amount of={epoch} />
+      </>
+    );
   if (returned) return "returned";
-  return isObject(direction === "out" ? address : counterparty) ? "by an object" : <Id of={id} to="payment" />;
+  return isObject(direction === "out" ? address : counterparty) ? (
+    "by an object"
+  ) : (
+    <Id of={id} to="payment" />
+  );
 }
 
-const payeeOf = ({ direction, counterparty }: Entry, address: string) => (direction === "out" ? counterparty : address);
+const payeeOf = ({ direction, counterparty }: Entry, address: string) =>
+  direction === "out" ? counterparty : address;
 
 /** A refusal is a later entry than its payment, so it may be on another page. */
 function stageOf({ id, stage }: Entry, page: Entry[]) {
-  const isRefused = page.some((other) => other.refusal && hashOf(id) === id && other.id === replyId(id));
+  const isRefused = page.some(
+    (other) => other.refusal && hashOf(id) === id && other.id === replyId(id),
+  );
   return isRefused ? <Badge tone="bad">refused</Badge> : <Badge>{foreign(stage)}</Badge>;
 }
 
 function memoOf({ memo, refusal }: Entry, payee: string, description?: Description) {
-  if (refusal) return <span class="trouble"><Foreign text={refusal.text ? `${refusal.kind}: ${refusal.text}` : refusal.kind} /></span>;
+  if (refusal)
+    return (
+      <span class="trouble">
+        <Foreign text={refusal.text ? `${refusal.kind}: ${refusal.text}` : refusal.kind} />
+      </span>
+    );
   return memo ? <Memo hex={memo} payee={payee} description={description} /> : null;
 }
 
-const columnsOf = (address: string, page: Entry[], describe: (payee: string) => Description | undefined): Column<Entry>[] => [
+const columnsOf = (
+  address: string,
+  page: Entry[],
+  describe: (payee: string) => Description | undefined,
+): Column<Entry>[] => [
   { name: "Payment", cell: (entry) => nameOf(entry, address) },
   { name: "From or to", cell: ({ counterparty }) => <Address of={counterparty} /> },
   {
     name: "Amount",
     align: "right",
     cell: ({ direction, amount, fee }) => (
-      <><b><Money of={amount} sign={direction === "out" ? "−" : "+"} /></b>{fee && <small class="quiet"> and a fee of <Money of={fee} /></small>}</>
+      <>
+        <b>
+          <Money of={amount} sign={direction === "out" ? "−" : "+"} />
+        </b>
+        {fee && (
+          <small class="quiet">
+            {" "}
+            and a fee of <Money of={fee} />
+          </small>
+        )}
+      </>
     ),
   },
   { name: "Stage", cell: (entry) => stageOf(entry, page) },
-  { name: "Memo or call", wide: true, cell: (entry) => memoOf(entry, payeeOf(entry, address), describe(payeeOf(entry, address))) },
+  {
+    name: "Memo or call",
+    wide: true,
+    cell: (entry) => memoOf(entry, payeeOf(entry, address), describe(payeeOf(entry, address))),
+  },
 ];
 
 /** What an account has paid and received, newest first, in pages. */
 export function Payments({ address }: { address: string }) {
   const { cursor: before, back, towards } = useCursors<string>(address);
-  const { reply, error } = useReply<History>("smt_getAccountHistory", { address, limit: 20, before }, before ? undefined : 2000);
+  const { reply, error } = useReply<History>(
+    "smt_getAccountHistory",
+    { address, limit: 20, before },
+    before ? undefined : 2000,
+  );
   const next = reply?.next;
-  const called = (reply?.entries ?? []).filter(({ memo }) => callOf(memo)).map((entry) => payeeOf(entry, address)).filter(isObject);
+  const called = (reply?.entries ?? [])
+    .filter(({ memo }) => callOf(memo))
+    .map((entry) => payeeOf(entry, address))
+    .filter(isObject);
   const describe = useDescriptions(called);
   return (
-    <Card title="Payments" note="Newest first. Open a payment to verify it." actions={<Reported />} flush>
+    <Card
+      title="Payments"
+      note="Newest first. Open a payment to verify it."
+      actions={<Reported />}
+      flush
+    >
       {reply ? (
         <Table
           label="Payments"
-          columns={columnsOf(address, reply.entries, (payee) => (isObject(payee) ? describe(payee) : undefined))}
+          columns={columnsOf(address, reply.entries, (payee) =>
+            isObject(payee) ? describe(payee) : undefined,
+          )}
           rows={reply.entries}
-          keyOf={({ id, direction, collected, epoch }) => `${id} ${direction} ${collected && epoch}`}
+          keyOf={({ id, direction, collected, epoch }) =>
+            `${id} ${direction} ${collected && epoch}`
+          }
           empty="None yet. A payment appears here a second or two after it is final."
         />
-      ) : <Trouble of={error} what="Payments" />}
+      ) : (
+        <Trouble of={error} what="Payments" />
+      )}
       <Pager back={back} next={towards(next)}>
-        {!next && reply?.first_epoch && <>This node keeps payments from epoch <Amount of={reply.first_epoch} /> on.</>}
+        {!next && reply?.first_epoch && (
+          <>
+            This node keeps payments from epoch <Amount of={reply.first_epoch} /> on.
+          </>
+        )}
       </Pager>
     </Card>
   );

@@ -2,11 +2,50 @@ import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { Download } from "lucide";
 import { type ComponentChildren } from "preact";
 import { shardOf, shardWord } from "../../../../sdk/typescript/src/committee.js";
-import { addressBytes, addressText, type FinalPayment } from "../../../../sdk/typescript/src/index.js";
+import {
+  addressBytes,
+  addressText,
+  type FinalPayment,
+} from "../../../../sdk/typescript/src/index.js";
 import { useReply } from "../net.js";
 import { type Transaction } from "../rpc.js";
-import { Address, Ago, Amount, Card, Columns, download, Duration, Facts, Foreign, grouped, href, Icon, Id, isObject, memo, Money, Notice, Page, Reported, Stat, Stats, Time, Trouble, useCurrency } from "../ui.js";
-import { Claim, isFalse, ProofDates, Statement, Unproven, Unverified, useProvenPayment, useReceipt, type Verified } from "../verify.js";
+import {
+  Address,
+  Ago,
+  Amount,
+  Card,
+  Columns,
+  download,
+  Duration,
+  Facts,
+  Foreign,
+  grouped,
+  href,
+  Icon,
+  Id,
+  isObject,
+  memo,
+  Money,
+  Notice,
+  Page,
+  Reported,
+  Stat,
+  Stats,
+  Time,
+  Trouble,
+  useCurrency,
+} from "../ui.js";
+import {
+  Claim,
+  isFalse,
+  ProofDates,
+  Statement,
+  Unproven,
+  Unverified,
+  useProvenPayment,
+  useReceipt,
+  type Verified,
+} from "../verify.js";
 import { callOf } from "./call.js";
 import { Outcome } from "./outcome.js";
 import { Stages } from "./stages.js";
@@ -16,78 +55,172 @@ const POLL_MS = 2000;
 /** What both a receipt and `smt_getTransaction` say. */
 type Terms = Transaction["payment"] & Pick<Transaction, "shard" | "payee_shard">;
 
-function verifiedTerms({ value: { payer, payee, amount, seq, memo }, network: { level } }: Verified<FinalPayment>): Terms {
+function verifiedTerms({
+  value: { payer, payee, amount, seq, memo },
+  network: { level },
+}: Verified<FinalPayment>): Terms {
   const home = (address: string) => shardWord(shardOf(addressBytes(address), level), level);
-  return { payer, payee, amount: String(amount), seq: String(seq), memo: bytesToHex(memo), shard: home(payer), payee_shard: home(payee) };
+  return {
+    payer,
+    payee,
+    amount: String(amount),
+    seq: String(seq),
+    memo: bytesToHex(memo),
+    shard: home(payer),
+    payee_shard: home(payee),
+  };
 }
 
 type Proof = NonNullable<ReturnType<typeof useProvenPayment>["reply"]>;
 
 /** What a recursive proof says. It matters if the node withholds the receipt. */
-function provenTerms({ value: { payment: { payer, payee, amount } }, network }: Proof): Partial<Terms> {
+function provenTerms({
+  value: {
+    payment: { payer, payee, amount },
+  },
+  network,
+}: Proof): Partial<Terms> {
   const text = (hex: string) => addressText(hexToBytes(hex), network.address_prefix);
   return { payer: text(payer), payee: text(payee), amount };
 }
 
-const reportedTerms = ({ payment, shard, payee_shard }: Transaction): Terms => ({ ...payment, shard, payee_shard });
+const reportedTerms = ({ payment, shard, payee_shard }: Transaction): Terms => ({
+  ...payment,
+  shard,
+  payee_shard,
+});
 
 /** Why the reader must not rely on what the node reports, or on the payment. */
 function Warning({ reported, verified }: { reported: Transaction; verified?: Partial<Terms> }) {
   const { stage, reason } = reported;
   if (verified) {
     const told = reportedTerms(reported);
-    const wrong = Object.entries(verified).flatMap(([name, value]) => (told[name as keyof Terms] === value ? [] : name));
+    const wrong = Object.entries(verified).flatMap(([name, value]) =>
+      told[name as keyof Terms] === value ? [] : name,
+    );
     if (stage === "void") wrong.push("stage");
-    return wrong.length > 0 && <Notice tone="bad">What the node reports of this payment is FALSE ({wrong.join(", ")}). This page shows the verified values.</Notice>;
+    return (
+      wrong.length > 0 && (
+        <Notice tone="bad">
+          What the node reports of this payment is FALSE ({wrong.join(", ")}). This page shows the
+          verified values.
+        </Notice>
+      )
+    );
   }
   if (stage === "expired") {
-    return <Notice tone="bad">This node has given it up, but it may still be paid. The payer has to send the same payment again, and no other with its number.</Notice>;
+    return (
+      <Notice tone="bad">
+        This node has given it up, but it may still be paid. The payer has to send the same payment
+        again, and no other with its number.
+      </Notice>
+    );
   }
-  if (stage === "rejected" || stage === "void") return <Notice tone="bad">The node reports it as {stage}{reason && <>: <Foreign text={reason} /></>}.</Notice>;
-  return reason ? <Notice tone="warn">The node reports that it is waiting: <Foreign text={reason} />.</Notice> : null;
+  if (stage === "rejected" || stage === "void")
+    return (
+      <Notice tone="bad">
+        The node reports it as {stage}
+        {reason && (
+          <>
+            : <Foreign text={reason} />
+          </>
+        )}
+        .
+      </Notice>
+    );
+  return reason ? (
+    <Notice tone="warn">
+      The node reports that it is waiting: <Foreign text={reason} />.
+    </Notice>
+  ) : null;
 }
 
 function Timing({ id }: { id: string }) {
-  const { time_us, final_us } = useReply<{ time_us?: string; final_us?: string }>("smt_getTiming", { id }, POLL_MS).reply ?? {};
+  const { time_us, final_us } =
+    useReply<{ time_us?: string; final_us?: string }>("smt_getTiming", { id }, POLL_MS).reply ?? {};
   return (
     <>
-      <Stat id="time-to-final" label="Time to final" note={final_us ? "From its arrival at its gateway" : "Known for recent final payments"}>
-        {final_us ? <><Duration ms={Number(final_us) / 1000} /> <Reported /></> : "–"}
+      <Stat
+        id="time-to-final"
+        label="Time to final"
+        note={final_us ? "From its arrival at its gateway" : "Known for recent final payments"}
+      >
+        {final_us ? (
+          <>
+            <Duration ms={Number(final_us) / 1000} /> <Reported />
+          </>
+        ) : (
+          "–"
+        )}
       </Stat>
-      <Stat label="Made" note={time_us && <Time us={time_us} />}>{time_us ? <><Ago us={time_us} /> <Reported /></> : "–"}</Stat>
+      <Stat label="Made" note={time_us && <Time us={time_us} />}>
+        {time_us ? (
+          <>
+            <Ago us={time_us} /> <Reported />
+          </>
+        ) : (
+          "–"
+        )}
+      </Stat>
     </>
   );
 }
 
-const saveReceipt = ({ id, receipt }: FinalPayment) => download(`${id.slice(0, 16)}.receipt`, hexToBytes(receipt));
+const saveReceipt = ({ id, receipt }: FinalPayment) =>
+  download(`${id.slice(0, 16)}.receipt`, hexToBytes(receipt));
 
-function Checks({ receipt: { reply: receipt, error }, proof }: { receipt: ReturnType<typeof useReceipt>; proof: ReturnType<typeof useProvenPayment> }) {
-  const save = receipt && <button class="small" onClick={() => saveReceipt(receipt.value)}><Icon of={Download} />Download the receipt</button>;
+function Checks({
+  receipt: { reply: receipt, error },
+  proof,
+}: {
+  receipt: ReturnType<typeof useReceipt>;
+  proof: ReturnType<typeof useProvenPayment>;
+}) {
+  const save = receipt && (
+    <button class="small" onClick={() => saveReceipt(receipt.value)}>
+      <Icon of={Download} />
+      Download the receipt
+    </button>
+  );
   return (
     <Card title="Receipt and proof" actions={save}>
       {receipt ? (
         <Statement
           of={receipt}
-          show={({ signers }) => `This browser has checked the receipt: replicas ${signers.join(", ")} of shard ${verifiedTerms(receipt).shard} have signed that the payment is final.`}
+          show={({ signers }) =>
+            `This browser has checked the receipt: replicas ${signers.join(", ")} of shard ${verifiedTerms(receipt).shard} have signed that the payment is final.`
+          }
         />
-      ) : <Unverified of={error} what="The receipt" />}
+      ) : (
+        <Unverified of={error} what="The receipt" />
+      )}
       {proof.reply ? (
         <Statement
           of={proof.reply}
           show={(shown) => (
             <>
-              This browser has checked the proof: the payer has signed this payment, and its shard has applied it in
-              epoch {grouped(shown.payment.epoch)}. <ProofDates of={shown} />
+              This browser has checked the proof: the payer has signed this payment, and its shard
+              has applied it in epoch {grouped(shown.payment.epoch)}. <ProofDates of={shown} />
             </>
           )}
         />
-      ) : <Unproven of={proof.error} what="payment" />}
-      {receipt && <p class="quiet"><code>smt-node receipt verify</code> checks the downloaded receipt without any node.</p>}
+      ) : (
+        <Unproven of={proof.error} what="payment" />
+      )}
+      {receipt && (
+        <p class="quiet">
+          <code>smt-node receipt verify</code> checks the downloaded receipt without any node.
+        </p>
+      )}
     </Card>
   );
 }
 
-const Shard = ({ of }: { of: string }) => <a href={href("shard", of)}><Foreign text={of} /></a>;
+const Shard = ({ of }: { of: string }) => (
+  <a href={href("shard", of)}>
+    <Foreign text={of} />
+  </a>
+);
 
 export function PaymentPage({ id }: { id: string }) {
   const { reply: reported, error } = useReply<Transaction>("smt_getTransaction", { id }, POLL_MS);
@@ -97,30 +230,80 @@ export function PaymentPage({ id }: { id: string }) {
   const currency = useCurrency();
   const head = { title: "Payment", subtitle: <Id of={id} full /> };
   const proven = proof.reply && provenTerms(proof.reply);
-  const terms = receipt ? verifiedTerms(receipt) : reported && { ...reportedTerms(reported), ...proven };
-  if (!terms) return <Page {...head}>{isFalse(checked.error) ? <Unverified of={checked.error} what="The receipt" /> : <Trouble of={error} what="This payment" />}</Page>;
+  const terms = receipt
+    ? verifiedTerms(receipt)
+    : reported && { ...reportedTerms(reported), ...proven };
+  if (!terms)
+    return (
+      <Page {...head}>
+        {isFalse(checked.error) ? (
+          <Unverified of={checked.error} what="The receipt" />
+        ) : (
+          <Trouble of={error} what="This payment" />
+        )}
+      </Page>
+    );
   const isToObject = isObject(terms.payee);
   const called = isToObject && callOf(terms.memo);
-  const isDropped = !receipt && !proven && (reported?.stage === "void" || reported?.stage === "rejected");
-  const marked = (figure: ComponentChildren, alsoIn?: Proof) => <Claim<unknown> of={receipt ?? alsoIn} show={() => figure} otherwise={figure} />;
+  const isDropped =
+    !receipt && !proven && (reported?.stage === "void" || reported?.stage === "rejected");
+  const marked = (figure: ComponentChildren, alsoIn?: Proof) => (
+    <Claim<unknown> of={receipt ?? alsoIn} show={() => figure} otherwise={figure} />
+  );
   return (
     <Page {...head}>
       {reported && <Warning reported={reported} verified={receipt ? terms : proven} />}
       <Stats>
-        <Stat label="Amount" note={!currency && "In base units"}>{marked(<Money of={terms.amount} />, proof.reply)}</Stat>
+        <Stat label="Amount" note={!currency && "In base units"}>
+          {marked(<Money of={terms.amount} />, proof.reply)}
+        </Stat>
         <Timing id={id} />
       </Stats>
-      {isToObject && !isDropped && <Outcome id={id} payer={terms.payer} payee={terms.payee} memo={terms.memo} />}
-      <Card title="Stages"><Stages id={id} isToObject={isToObject} reported={reported} receipt={receipt} proof={proof.reply} /></Card>
+      {isToObject && !isDropped && (
+        <Outcome id={id} payer={terms.payer} payee={terms.payee} memo={terms.memo} />
+      )}
+      <Card title="Stages">
+        <Stages
+          id={id}
+          isToObject={isToObject}
+          reported={reported}
+          receipt={receipt}
+          proof={proof.reply}
+        />
+      </Card>
       <Columns>
         <Card title="Details">
           <Facts
             of={[
               ["From", marked(<Address of={terms.payer} />, proof.reply)],
               ["To", marked(<Address of={terms.payee} />, proof.reply)],
-              ["Memo", marked(called ? `a call of method ${called.method}` : terms.memo ? <Foreign text={memo(terms.memo)} /> : <i class="quiet">none</i>)],
+              [
+                "Memo",
+                marked(
+                  called ? (
+                    `a call of method ${called.method}`
+                  ) : terms.memo ? (
+                    <Foreign text={memo(terms.memo)} />
+                  ) : (
+                    <i class="quiet">none</i>
+                  ),
+                ),
+              ],
               ["Payer's payment number", marked(<Amount of={terms.seq} />)],
-              ["Shard", marked(<><Shard of={terms.shard} />{terms.payee_shard !== terms.shard && <> to <Shard of={terms.payee_shard} /></>}</>)],
+              [
+                "Shard",
+                marked(
+                  <>
+                    <Shard of={terms.shard} />
+                    {terms.payee_shard !== terms.shard && (
+                      <>
+                        {" "}
+                        to <Shard of={terms.payee_shard} />
+                      </>
+                    )}
+                  </>,
+                ),
+              ],
             ]}
           />
         </Card>

@@ -15,18 +15,31 @@ const MEANINGS = {
   proven: "A recursive proof covers it.",
 };
 /** An object may refuse the money, so no stage says who has it in the end. */
-const TO_OBJECT = { ...MEANINGS, final: "A quorum has applied it, so the payer cannot revoke it.", credited: "It has reached the object's shard." };
+const TO_OBJECT = {
+  ...MEANINGS,
+  final: "A quorum has applied it, so the payer cannot revoke it.",
+  credited: "It has reached the object's shard.",
+};
 const STAGES = Object.keys(MEANINGS);
 
 /** The stages that the node reports as reached. Its subscription also hears from the payee's shard. */
 function useReported(id: string, reported?: Transaction): (stage: string) => boolean {
   const [heard, setHeard] = useState(-1);
   useEffect(() => {
-    const hear = ({ stage }: { stage: string }) => stage !== "proven" && setHeard((known) => Math.max(known, STAGES.indexOf(stage)));
-    return connection.subscribe(() => ({ topic: "transaction", id }), hear, () => undefined);
+    const hear = ({ stage }: { stage: string }) =>
+      stage !== "proven" && setHeard((known) => Math.max(known, STAGES.indexOf(stage)));
+    return connection.subscribe(
+      () => ({ topic: "transaction", id }),
+      hear,
+      () => undefined,
+    );
   }, [id]);
   // A payment can be proven before it is credited, and the last stage is never taken on the node's word.
-  const told = reported?.credited_epoch ? "credited" : reported?.stage === "proven" ? "snapshotted" : reported?.stage;
+  const told = reported?.credited_epoch
+    ? "credited"
+    : reported?.stage === "proven"
+      ? "snapshotted"
+      : reported?.stage;
   return (stage) => STAGES.indexOf(stage) <= Math.max(heard, STAGES.indexOf(told ?? ""));
 }
 
@@ -40,7 +53,13 @@ interface Props {
 
 export function Stages({ id, isToObject, reported, receipt, proof }: Props) {
   const isReported = useReported(id, reported);
-  const evidence: Record<string, Verified<unknown> | undefined> = { received: receipt, certified: receipt, final: receipt, snapshotted: proof, proven: proof };
+  const evidence: Record<string, Verified<unknown> | undefined> = {
+    received: receipt,
+    certified: receipt,
+    final: receipt,
+    snapshotted: proof,
+    proven: proof,
+  };
   return (
     <ol class="steps" aria-label="Stages">
       {Object.entries(isToObject ? TO_OBJECT : MEANINGS).map(([stage, meaning]) => {
@@ -48,7 +67,9 @@ export function Stages({ id, isToObject, reported, receipt, proof }: Props) {
         const name = <b>{stage}</b>;
         return (
           <li key={stage} class={isDone ? "done" : ""}>
-            <span class="knot">{isDone ? <Icon of={Check} /> : <span class="unseen">not yet</span>}</span>
+            <span class="knot">
+              {isDone ? <Icon of={Check} /> : <span class="unseen">not yet</span>}
+            </span>
             {isDone ? <Claim of={evidence[stage]} show={() => name} otherwise={name} /> : name}
             <small class="quiet">{meaning}</small>
           </li>

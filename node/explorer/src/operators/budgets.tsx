@@ -3,7 +3,17 @@ import { type Activity, type ShardActivity } from "../overview/activity.js";
 import { perSecond } from "../overview/figures.js";
 import { ShardLink } from "../overview/triangle-page.js";
 import { type NodeInfo } from "../rpc.js";
-import { Card, type Column, grouped, Meter, Reported, size, Table, Trouble, useSlice } from "../ui.js";
+import {
+  Card,
+  type Column,
+  grouped,
+  Meter,
+  Reported,
+  size,
+  Table,
+  Trouble,
+  useSlice,
+} from "../ui.js";
 import { indexOf } from "./replicas.js";
 
 const PER_PAGE = 27;
@@ -14,33 +24,95 @@ type Row = ShardActivity & { limits?: NodeInfo["limits"] };
 /** Operators can change the budgets of their shard, so each row needs the word of one of its own replicas. */
 function useRows(shards: ShardActivity[], info: NodeInfo): Row[] {
   const others = shards.map(({ shard }) => shard).filter((shard) => shard !== info.shard);
-  const ask = (shard: string) => connection.call<NodeInfo>("smt_getReplica", { shard, replica: indexOf(info) }).then(({ limits }) => limits, () => undefined);
+  const ask = (shard: string) =>
+    connection.call<NodeInfo>("smt_getReplica", { shard, replica: indexOf(info) }).then(
+      ({ limits }) => limits,
+      () => undefined,
+    );
   const { reply } = useAsked(() => Promise.all(others.map(ask)), others.join(), REFRESH_MS);
-  return shards.map((row) => ({ ...row, limits: row.shard === info.shard ? info.limits : reply?.[others.indexOf(row.shard)] }));
+  return shards.map((row) => ({
+    ...row,
+    limits: row.shard === info.shard ? info.limits : reply?.[others.indexOf(row.shard)],
+  }));
 }
 
-function budget(name: string, used: (row: Row) => number | undefined, limitOf: (row: Row) => string | number | undefined, format: (value: number) => string): Column<Row> {
+function budget(
+  name: string,
+  used: (row: Row) => number | undefined,
+  limitOf: (row: Row) => string | number | undefined,
+  format: (value: number) => string,
+): Column<Row> {
   const cell = (row: Row) => {
     const [value, limit] = [used(row), Number(limitOf(row))];
     if (value === undefined) return <span class="quiet">Hidden on a closed network</span>;
-    return <>{format(Math.round(value))} {limit > 0 && <><span class="quiet">of {format(limit)}</span><Meter label={name} used={value} limit={limit} /></>}</>;
+    return (
+      <>
+        {format(Math.round(value))}{" "}
+        {limit > 0 && (
+          <>
+            <span class="quiet">of {format(limit)}</span>
+            <Meter label={name} used={value} limit={limit} />
+          </>
+        )}
+      </>
+    );
   };
   return { name, cell };
 }
 
 const columnsOf = (activity: Activity, { prices }: NodeInfo["limits"]): Column<Row>[] => [
   { name: "Shard", cell: ({ shard }) => <ShardLink word={shard} /> },
-  budget("Fuel a second", ({ fuel }) => (fuel ? perSecond(fuel, activity) : undefined), ({ limits }) => limits?.fuel_per_second, grouped),
-  budget("Bytes a second", ({ bytes }) => (bytes ? perSecond(bytes, activity) : undefined), ({ limits }) => limits?.bytes_per_second, size),
-  ...(prices ? [budget("Storage units sold", ({ units }) => Number(units ?? 0), () => prices.units_max, grouped)] : []),
+  budget(
+    "Fuel a second",
+    ({ fuel }) => (fuel ? perSecond(fuel, activity) : undefined),
+    ({ limits }) => limits?.fuel_per_second,
+    grouped,
+  ),
+  budget(
+    "Bytes a second",
+    ({ bytes }) => (bytes ? perSecond(bytes, activity) : undefined),
+    ({ limits }) => limits?.bytes_per_second,
+    size,
+  ),
+  ...(prices
+    ? [
+        budget(
+          "Storage units sold",
+          ({ units }) => Number(units ?? 0),
+          () => prices.units_max,
+          grouped,
+        ),
+      ]
+    : []),
 ];
 
-export function Budgets({ activity: { reply, error }, info }: { activity: Reply<Activity>; info: NodeInfo }) {
+export function Budgets({
+  activity: { reply, error },
+  info,
+}: {
+  activity: Reply<Activity>;
+  info: NodeInfo;
+}) {
   const { slice, pager } = useSlice(reply?.shards ?? [], PER_PAGE, "shard");
   const rows = useRows(slice, info);
   return (
-    <Card title="Budgets" id="budgets" note="What the objects of a shard use together. At the limit, its heaviest users wait." actions={<Reported />} flush>
-      {reply ? <Table label="Budgets" rows={rows} columns={columnsOf(reply, info.limits)} empty="No shard has answered." /> : <Trouble of={error} what="Budgets" />}
+    <Card
+      title="Budgets"
+      id="budgets"
+      note="What the objects of a shard use together. At the limit, its heaviest users wait."
+      actions={<Reported />}
+      flush
+    >
+      {reply ? (
+        <Table
+          label="Budgets"
+          rows={rows}
+          columns={columnsOf(reply, info.limits)}
+          empty="No shard has answered."
+        />
+      ) : (
+        <Trouble of={error} what="Budgets" />
+      )}
       {pager}
     </Card>
   );

@@ -1,7 +1,21 @@
 import { type Reply, useReply } from "../net.js";
 import { type Activity } from "../overview/activity.js";
 import { type NodeInfo } from "../rpc.js";
-import { Badge, Card, type Column, Copy, counted, foreign, Id, Notice, Reported, size, Table, Trouble, useSlice } from "../ui.js";
+import {
+  Badge,
+  Card,
+  type Column,
+  Copy,
+  counted,
+  foreign,
+  Id,
+  Notice,
+  Reported,
+  size,
+  Table,
+  Trouble,
+  useSlice,
+} from "../ui.js";
 import { ReplicaLink } from "./replicas.js";
 
 interface EvidenceRecord {
@@ -19,13 +33,26 @@ interface Props {
 
 const PAGE_ROWS = 10;
 
-export const Offence = ({ kind }: { kind: string }) => <Badge tone="bad">{foreign(kind.replaceAll("_", " "))}</Badge>;
+export const Offence = ({ kind }: { kind: string }) => (
+  <Badge tone="bad">{foreign(kind.replaceAll("_", " "))}</Badge>
+);
 
 const COLUMNS: Column<EvidenceRecord>[] = [
   { name: "Replica", cell: ReplicaLink },
   { name: "Misbehaviour", cell: Offence },
   { name: "Id", cell: ({ id }) => <Id of={id} /> },
-  { name: "Signed records", cell: ({ record }) => (record ? <>{size(record.length / 2)}<Copy text={record} what="the records in hex" /></> : "not public") },
+  {
+    name: "Signed records",
+    cell: ({ record }) =>
+      record ? (
+        <>
+          {size(record.length / 2)}
+          <Copy text={record} what="the records in hex" />
+        </>
+      ) : (
+        "not public"
+      ),
+  },
 ];
 
 function Records({ records }: { records: EvidenceRecord[] }) {
@@ -33,29 +60,55 @@ function Records({ records }: { records: EvidenceRecord[] }) {
   if (records.length === 0) return null;
   return (
     <>
-      <Notice tone="bad">This node has {counted(records.length, "record")} of misbehaviour. Tell the other operators, and replace the keys of these seats.</Notice>
+      <Notice tone="bad">
+        This node has {counted(records.length, "record")} of misbehaviour. Tell the other operators,
+        and replace the keys of these seats.
+      </Notice>
       <Table label="Evidence" rows={slice} columns={COLUMNS} />
       {pager}
     </>
   );
 }
 
-const named = (shards: string[]) => `${shards.length === 1 ? "shard" : "shards"} ${foreign(shards.join(", "))}`;
+const named = (shards: string[]) =>
+  `${shards.length === 1 ? "shard" : "shards"} ${foreign(shards.join(", "))}`;
 
 /** What the other shards report. One replica answers for each. */
 function OtherShards({ activity: { reply, error }, info }: Props) {
-  if (!reply || error) return <Notice tone={error ? "warn" : "neutral"}>Nothing is known about the other shards at the moment.</Notice>;
-  const others = reply.shards.filter(({ shard }) => shard !== info.shard && !reply.silent.includes(shard));
+  if (!reply || error)
+    return (
+      <Notice tone={error ? "warn" : "neutral"}>
+        Nothing is known about the other shards at the moment.
+      </Notice>
+    );
+  const others = reply.shards.filter(
+    ({ shard }) => shard !== info.shard && !reply.silent.includes(shard),
+  );
   const accusing = others.filter(({ evidence }) => evidence > 0);
   const clear = others.filter(({ evidence }) => evidence === 0).map(({ shard }) => shard);
   const silent = reply.silent.filter((shard) => shard !== info.shard);
   const unasked = 3 ** info.level - 1 - others.length - silent.length;
   return (
     <>
-      {accusing.map(({ shard }) => <Notice tone="bad">Shard {foreign(shard)} reports evidence. Open this view at one of its nodes to see the records.</Notice>)}
-      {silent.length > 0 && <Notice tone="warn">No answer from {named(silent)}: there may be evidence that this page cannot see.</Notice>}
-      {unasked > 0 && <Notice tone="warn">This view does not cover {counted(unasked, "further shard")}.</Notice>}
-      {clear.length > 0 && <Notice>No evidence is reported from {named(clear)}. One replica answers for each shard.</Notice>}
+      {accusing.map(({ shard }) => (
+        <Notice tone="bad">
+          Shard {foreign(shard)} reports evidence. Open this view at one of its nodes to see the
+          records.
+        </Notice>
+      ))}
+      {silent.length > 0 && (
+        <Notice tone="warn">
+          No answer from {named(silent)}: there may be evidence that this page cannot see.
+        </Notice>
+      )}
+      {unasked > 0 && (
+        <Notice tone="warn">This view does not cover {counted(unasked, "further shard")}.</Notice>
+      )}
+      {clear.length > 0 && (
+        <Notice>
+          No evidence is reported from {named(clear)}. One replica answers for each shard.
+        </Notice>
+      )}
     </>
   );
 }
@@ -63,9 +116,19 @@ function OtherShards({ activity: { reply, error }, info }: Props) {
 export function Evidence({ activity, info }: Props) {
   const { reply, error } = useReply<{ records: EvidenceRecord[] }>("smt_getEvidence", {}, 10_000);
   return (
-    <Card title="Evidence" id="evidence" note="Records that conflict and have the same signer. An honest replica never signs such a pair." actions={<Reported />} flush>
+    <Card
+      title="Evidence"
+      id="evidence"
+      note="Records that conflict and have the same signer. An honest replica never signs such a pair."
+      actions={<Reported />}
+      flush
+    >
       {info.level > 0 && <OtherShards activity={activity} info={info} />}
-      {reply?.records.length === 0 && <Notice>This node has no evidence against the replicas of its own shard, {foreign(info.shard)}.</Notice>}
+      {reply?.records.length === 0 && (
+        <Notice>
+          This node has no evidence against the replicas of its own shard, {foreign(info.shard)}.
+        </Notice>
+      )}
       {reply ? <Records records={reply.records} /> : <Trouble of={error} what="Evidence" />}
     </Card>
   );

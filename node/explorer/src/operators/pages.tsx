@@ -11,12 +11,27 @@ import { Queues } from "./queues.js";
 import { Replicas } from "./replicas.js";
 import { Seats } from "./seats.js";
 
-const TABS = [{ id: "operators", name: "This node", to: href("operators") }, { id: "replicas", name: "Replicas", to: href("replicas") }];
+const TABS = [
+  { id: "operators", name: "This node", to: href("operators") },
+  { id: "replicas", name: "Replicas", to: href("replicas") },
+];
 
-const Frame = ({ tab, info, children }: { tab: string; info: NodeInfo; children: ComponentChildren }) => (
+const Frame = ({
+  tab,
+  info,
+  children,
+}: {
+  tab: string;
+  info: NodeInfo;
+  children: ComponentChildren;
+}) => (
   <Page title="Operators" subtitle="The health of the network, as this node sees it.">
     <Tabs label="Views for operators" current={tab} of={TABS} />
-    {info.readiness_reasons.map((reason) => <Notice tone="warn">This node is not ready: <Foreign text={reason} /></Notice>)}
+    {info.readiness_reasons.map((reason) => (
+      <Notice tone="warn">
+        This node is not ready: <Foreign text={reason} />
+      </Notice>
+    ))}
     {children}
   </Page>
 );
@@ -30,9 +45,16 @@ export function OperatorsPage({ info }: { info: NodeInfo }) {
       <Seats info={info} />
       <Peers />
       <Budgets activity={activity} info={info} />
-      <Columns><Provers /><Queues /></Columns>
+      <Columns>
+        <Provers />
+        <Queues />
+      </Columns>
     </Frame>
   );
 }
 
-export const ReplicasPage = ({ info }: { info: NodeInfo }) => <Frame tab="replicas" info={info}><Replicas info={info} /></Frame>;
+export const ReplicasPage = ({ info }: { info: NodeInfo }) => (
+  <Frame tab="replicas" info={info}>
+    <Replicas info={info} />
+  </Frame>
+);

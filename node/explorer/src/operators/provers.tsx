@@ -3,14 +3,44 @@ import { Ago, Amount, Card, Facts, Foreign, href, Notice, Reported, Time, Troubl
 
 export function Provers() {
   const { reply, error } = useProofStatus();
-  if (!reply) return <Card title="Provers"><Trouble of={error} what="Provers" /></Card>;
+  if (!reply)
+    return (
+      <Card title="Provers">
+        <Trouble of={error} what="Provers" />
+      </Card>
+    );
   return (
-    <Card title="Provers" id="provers" note="Anybody can run a prover. One is enough, and several share the work of a large network." actions={<Reported />}>
-      {reply.reason && <Notice><Foreign text={reply.reason} /></Notice>}
+    <Card
+      title="Provers"
+      id="provers"
+      note="Anybody can run a prover. One is enough, and several share the work of a large network."
+      actions={<Reported />}
+    >
+      {reply.reason && (
+        <Notice>
+          <Foreign text={reply.reason} />
+        </Notice>
+      )}
       <Facts
         of={[
-          ["Newest proof", reply.epochs ? <a href={href("proof")}><Amount of={reply.epochs} /> epochs of all shards</a> : "none"],
-          ["Proven state", Number(reply.time_us) > 0 && <><Time us={reply.time_us!} /> (<Ago us={reply.time_us!} />)</>],
+          [
+            "Newest proof",
+            reply.epochs ? (
+              <a href={href("proof")}>
+                <Amount of={reply.epochs} /> epochs of all shards
+              </a>
+            ) : (
+              "none"
+            ),
+          ],
+          [
+            "Proven state",
+            Number(reply.time_us) > 0 && (
+              <>
+                <Time us={reply.time_us!} /> (<Ago us={reply.time_us!} />)
+              </>
+            ),
+          ],
           ["Submitted to this node", <Amount of={reply.submitted} />],
           ["Last submission", reply.submitted_us ? <Ago us={reply.submitted_us} /> : "never"],
         ]}

@@ -1,5 +1,15 @@
 import { useReply } from "../net.js";
-import { Amount, Card, type Column, Facts, Foreign, rate, Reported, Table, Trouble } from "../ui.js";
+import {
+  Amount,
+  Card,
+  type Column,
+  Facts,
+  Foreign,
+  rate,
+  Reported,
+  Table,
+  Trouble,
+} from "../ui.js";
 
 interface Refused {
   kind: string;
@@ -17,14 +27,36 @@ interface Counters {
 
 export function Queues() {
   const { reply, error } = useReply<Counters>("smt_getCounters", {}, 4000);
-  if (!reply) return <Card title="Queues and errors"><Trouble of={error} what="Counters" /></Card>;
+  if (!reply)
+    return (
+      <Card title="Queues and errors">
+        <Trouble of={error} what="Counters" />
+      </Card>
+    );
   const columns: Column<Refused>[] = [
-    { name: "Refused with", cell: ({ kind }) => <code><Foreign text={kind} /></code> },
+    {
+      name: "Refused with",
+      cell: ({ kind }) => (
+        <code>
+          <Foreign text={kind} />
+        </code>
+      ),
+    },
     { name: "Payments", cell: ({ count }) => <Amount of={count} />, align: "right" },
-    { name: "Share", cell: ({ count }) => `${rate((100 * Number(count)) / Math.max(Number(reply.payments_received), 1))}\u00a0%`, align: "right" },
+    {
+      name: "Share",
+      cell: ({ count }) =>
+        `${rate((100 * Number(count)) / Math.max(Number(reply.payments_received), 1))}\u00a0%`,
+      align: "right",
+    },
   ];
   return (
-    <Card title="Queues and errors" id="queues" note="Payments at this node. Totals count from its start." actions={<Reported />}>
+    <Card
+      title="Queues and errors"
+      id="queues"
+      note="Payments at this node. Totals count from its start."
+      actions={<Reported />}
+    >
       <Facts
         of={[
           ["Waiting for a check", <Amount of={reply.waiting} />],
@@ -32,10 +64,17 @@ export function Queues() {
           ["In unsettled batches", <Amount of={reply.live_payments} />],
           ["Contested slots", <Amount of={reply.contested_slots} />],
           ["Received", <Amount of={reply.payments_received} />],
-          ["Refused", <Amount of={reply.payments_refused.reduce((sum, { count }) => sum + BigInt(count), 0n)} />],
+          [
+            "Refused",
+            <Amount
+              of={reply.payments_refused.reduce((sum, { count }) => sum + BigInt(count), 0n)}
+            />,
+          ],
         ]}
       />
-      {reply.payments_refused.length > 0 && <Table label="Refused payments" rows={reply.payments_refused} columns={columns} />}
+      {reply.payments_refused.length > 0 && (
+        <Table label="Refused payments" rows={reply.payments_refused} columns={columns} />
+      )}
     </Card>
   );
 }

@@ -1,6 +1,20 @@
 import { useReply } from "../net.js";
 import { type NodeInfo } from "../rpc.js";
-import { Amount, Badge, Card, type Column, Foreign, foreign, grouped, Id, Notice, Reported, size, Table, Trouble } from "../ui.js";
+import {
+  Amount,
+  Badge,
+  Card,
+  type Column,
+  Foreign,
+  foreign,
+  grouped,
+  Id,
+  Notice,
+  Reported,
+  size,
+  Table,
+  Trouble,
+} from "../ui.js";
 import { Offence } from "./evidence.js";
 
 interface Budgets {
@@ -35,10 +49,16 @@ interface Committee {
   announced?: Change;
 }
 
-const budgetsText = ({ fuel_per_second, bytes_per_second }: Budgets) => `budgets of ${grouped(foreign(fuel_per_second))} fuel and ${size(bytes_per_second)} a second`;
+const budgetsText = ({ fuel_per_second, bytes_per_second }: Budgets) =>
+  `budgets of ${grouped(foreign(fuel_per_second))} fuel and ${size(bytes_per_second)} a second`;
 
 function ChangeText({ of: { replica, key, rules, budgets } }: { of: Change }) {
-  if (key) return <>key <Id of={key} /> for seat {replica}</>;
+  if (key)
+    return (
+      <>
+        key <Id of={key} /> for seat {replica}
+      </>
+    );
   return <>{budgets ? budgetsText(budgets) : `rules ${rules}`}</>;
 }
 
@@ -46,14 +66,45 @@ function ChangeText({ of: { replica, key, rules, budgets } }: { of: Change }) {
 function Signing({ of: { signs, silent_ms } }: { of: Seat }) {
   if (signs === undefined) return <span class="quiet">unknown here</span>;
   if (signs) return <>yes</>;
-  return <Badge tone="bad">{silent_ms ? `silent for ${Math.round(Number(silent_ms) / 1000)} s` : "no signature seen"}</Badge>;
+  return (
+    <Badge tone="bad">
+      {silent_ms ? `silent for ${Math.round(Number(silent_ms) / 1000)} s` : "no signature seen"}
+    </Badge>
+  );
 }
 
 const columnsOf = (info: NodeInfo): Column<Seat>[] => [
-  { name: "Seat", cell: ({ replica, evidence }) => <div class="row">{replica}{replica === info.replica && <Badge tone="info">this node</Badge>}{evidence.map((kind) => <Offence kind={kind} />)}</div> },
-  { name: "Operator", cell: ({ operator }) => (operator ? <Foreign text={operator} /> : <span class="quiet">not named</span>) },
+  {
+    name: "Seat",
+    cell: ({ replica, evidence }) => (
+      <div class="row">
+        {replica}
+        {replica === info.replica && <Badge tone="info">this node</Badge>}
+        {evidence.map((kind) => (
+          <Offence kind={kind} />
+        ))}
+      </div>
+    ),
+  },
+  {
+    name: "Operator",
+    cell: ({ operator }) =>
+      operator ? <Foreign text={operator} /> : <span class="quiet">not named</span>,
+  },
   { name: "Key", cell: ({ key }) => <Id of={key} /> },
-  { name: "Approves", cell: ({ approves }) => (approves.length > 0 ? approves.map((change) => <div><ChangeText of={change} /></div>) : <span class="quiet">no change</span>) },
+  {
+    name: "Approves",
+    cell: ({ approves }) =>
+      approves.length > 0 ? (
+        approves.map((change) => (
+          <div>
+            <ChangeText of={change} />
+          </div>
+        ))
+      ) : (
+        <span class="quiet">no change</span>
+      ),
+  },
   { name: "Since epoch", cell: ({ since }) => <Amount of={since} />, align: "right" },
   { name: "Signs", cell: (seat) => <Signing of={seat} />, align: "right" },
 ];
@@ -61,13 +112,28 @@ const columnsOf = (info: NodeInfo): Column<Seat>[] => [
 export function Seats({ info }: { info: NodeInfo }) {
   const { reply, error } = useReply<Committee>("smt_getSeats", {}, 4000);
   const title = `Seats of shard ${foreign(info.shard)}`;
-  if (!reply) return <Card title={title}><Trouble of={error} what="Seats" /></Card>;
-  const note = `${info.quorum} of ${info.committee_size} must sign. The shard has ${budgetsText(reply.budgets)}. `
-    + `It runs rules ${reply.rules}, and this node knows rules up to ${reply.rules_known}.`;
+  if (!reply)
+    return (
+      <Card title={title}>
+        <Trouble of={error} what="Seats" />
+      </Card>
+    );
+  const note =
+    `${info.quorum} of ${info.committee_size} must sign. The shard has ${budgetsText(reply.budgets)}. ` +
+    `It runs rules ${reply.rules}, and this node knows rules up to ${reply.rules_known}.`;
   return (
     <Card title={title} id="seats" note={note} actions={<Reported />} flush>
-      {reply.announced && <Notice tone="info">The next cut applies <ChangeText of={reply.announced} />.</Notice>}
-      {reply.candidates.map((candidate) => <Notice>A candidate offers <ChangeText of={candidate} />. Anybody can be a candidate, so confirm the key with its operator.</Notice>)}
+      {reply.announced && (
+        <Notice tone="info">
+          The next cut applies <ChangeText of={reply.announced} />.
+        </Notice>
+      )}
+      {reply.candidates.map((candidate) => (
+        <Notice>
+          A candidate offers <ChangeText of={candidate} />. Anybody can be a candidate, so confirm
+          the key with its operator.
+        </Notice>
+      ))}
       <Table label="Seats" rows={reply.seats} columns={columnsOf(info)} />
     </Card>
   );

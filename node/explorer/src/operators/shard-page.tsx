@@ -15,9 +15,21 @@ function Snapshot({ shard, epoch }: { shard: string; epoch?: string }) {
   const shown = BigInt(epoch ?? reply?.value.epoch ?? 0);
   const links = (
     <>
-      {shown > 0n && <a class="button small" href={href("shard", shard, shown - 1n)}>Epoch before</a>}
-      {epoch && <a class="button small" href={href("shard", shard, shown + 1n)}>Next epoch</a>}
-      {epoch && <a class="button small" href={href("shard", shard)}>Newest</a>}
+      {shown > 0n && (
+        <a class="button small" href={href("shard", shard, shown - 1n)}>
+          Epoch before
+        </a>
+      )}
+      {epoch && (
+        <a class="button small" href={href("shard", shard, shown + 1n)}>
+          Next epoch
+        </a>
+      )}
+      {epoch && (
+        <a class="button small" href={href("shard", shard)}>
+          Newest
+        </a>
+      )}
     </>
   );
   return (
@@ -27,11 +39,20 @@ function Snapshot({ shard, epoch }: { shard: string; epoch?: string }) {
         <Facts
           of={[
             ["Epoch", <Claim of={reply} show={({ epoch }) => <Amount of={epoch} />} />],
-            ["Time", shown > 0n && <Claim of={reply} show={({ timeUs }) => <Time us={timeUs} />} />],
+            [
+              "Time",
+              shown > 0n && <Claim of={reply} show={({ timeUs }) => <Time us={timeUs} />} />,
+            ],
             ["In accounts", <Claim of={reply} show={({ supply }) => <Money of={supply} />} />],
             ["State root", <Claim of={reply} show={({ stateRoot }) => <Id of={stateRoot} />} />],
             ["Header", <Claim of={reply} show={({ digest }) => <Id of={digest} />} />],
-            ["Signed by replicas", <Claim of={reply} show={({ signers }) => signers.join(", ") || "nobody: it is the genesis"} />],
+            [
+              "Signed by replicas",
+              <Claim
+                of={reply}
+                show={({ signers }) => signers.join(", ") || "nobody: it is the genesis"}
+              />,
+            ],
           ]}
         />
       )}
@@ -44,16 +65,31 @@ function Live({ shard, info }: { shard: string; info: NodeInfo }) {
   return (
     <>
       <Incomplete activity={activity} />
-      <Columns><Snapshot shard={shard} /><BusiestObjects activity={activity} closed={info.closed} brief /></Columns>
+      <Columns>
+        <Snapshot shard={shard} />
+        <BusiestObjects activity={activity} closed={info.closed} brief />
+      </Columns>
       <Replicas info={info} shard={shard} />
-      <Columns><RateChart activity={activity.reply} /><FinalChart activity={activity.reply} /></Columns>
+      <Columns>
+        <RateChart activity={activity.reply} />
+        <FinalChart activity={activity.reply} />
+      </Columns>
       <NewestPayments activity={activity} brief />
     </>
   );
 }
 
-export function ShardPage({ shard, epoch, info }: { shard: string; epoch?: string; info: NodeInfo }) {
-  if (!isWord(shard) || tritsOf(shard).length !== info.level) return <NotFound>This network has no such shard.</NotFound>;
+export function ShardPage({
+  shard,
+  epoch,
+  info,
+}: {
+  shard: string;
+  epoch?: string;
+  info: NodeInfo;
+}) {
+  if (!isWord(shard) || tritsOf(shard).length !== info.level)
+    return <NotFound>This network has no such shard.</NotFound>;
   if (epoch && !/^\d{1,19}$/.test(epoch)) return <NotFound>An epoch is a whole number.</NotFound>;
   return (
     <Page kind={<Ancestors of={shard} />} title={`Shard ${shard}`}>

@@ -72,6 +72,7 @@ export interface ProofStatus {
 }
 
 /** Of one shard, or of the whole network. */
-export const useActivity = (shard?: string) => useReply<Activity>("smt_getActivity", { shard }, 2000);
+export const useActivity = (shard?: string) =>
+  useReply<Activity>("smt_getActivity", { shard }, 2000);
 
 export const useProofStatus = () => useReply<ProofStatus>("smt_getProofStatus", {}, 10_000);

@@ -15,12 +15,34 @@ export function RateChart({ activity, linked }: Props) {
   // The last step is still running, so its count would look like a drop.
   const steps = activity?.series.slice(0, -1) ?? [];
   const lines = [
-    { name: "Payments", colour: "--accent", values: steps.map((step) => perSecond(step.payments, activity!)) },
-    { name: "Operations", colour: "--second", values: steps.map((step) => perSecond(step.operations, activity!)) },
+    {
+      name: "Payments",
+      colour: "--accent",
+      values: steps.map((step) => perSecond(step.payments, activity!)),
+    },
+    {
+      name: "Operations",
+      colour: "--second",
+      values: steps.map((step) => perSecond(step.operations, activity!)),
+    },
   ];
   return (
-    <Card title="Rate per second" actions={<>{linked && toPayments}<Reported /></>}>
-      <Chart label="Payments and operations a second over time" times={steps.map(secondsOf)} lines={lines} format={rate} empty={activity ? "No recent traffic" : "No data"} />
+    <Card
+      title="Rate per second"
+      actions={
+        <>
+          {linked && toPayments}
+          <Reported />
+        </>
+      }
+    >
+      <Chart
+        label="Payments and operations a second over time"
+        times={steps.map(secondsOf)}
+        lines={lines}
+        format={rate}
+        empty={activity ? "No recent traffic" : "No data"}
+      />
     </Card>
   );
 }
@@ -33,8 +55,22 @@ export function FinalChart({ activity, linked }: Props) {
     { name: "Slowest", colour: "--quiet", values: steps.map((step) => ms(step.final_max_us)) },
   ];
   return (
-    <Card title="Time to final" actions={<>{linked && toPayments}<Reported /></>}>
-      <Chart label="The time to final of payments over time" times={steps.map(secondsOf)} lines={lines} format={duration} empty={activity ? "No recent payments" : "No data"} />
+    <Card
+      title="Time to final"
+      actions={
+        <>
+          {linked && toPayments}
+          <Reported />
+        </>
+      }
+    >
+      <Chart
+        label="The time to final of payments over time"
+        times={steps.map(secondsOf)}
+        lines={lines}
+        format={duration}
+        empty={activity ? "No recent payments" : "No data"}
+      />
     </Card>
   );
 }

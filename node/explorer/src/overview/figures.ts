@@ -13,6 +13,9 @@ export function currentRate({ series, time_us }: Activity, of: "payments" | "ope
 /** The mean time to `final` of all payments in the series, in milliseconds. */
 export function meanFinalMs({ series }: Activity): number | undefined {
   const timed = series.reduce((sum, step) => sum + Number(step.timed), 0);
-  const total = series.reduce((sum, step) => sum + Number(step.timed) * Number(step.final_mean_us ?? 0), 0);
+  const total = series.reduce(
+    (sum, step) => sum + Number(step.timed) * Number(step.final_mean_us ?? 0),
+    0,
+  );
   return timed > 0 ? total / timed / 1000 : undefined;
 }

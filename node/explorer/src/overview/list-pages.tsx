@@ -8,12 +8,16 @@ import { SampleButton, SampleStatus } from "./sample.js";
 
 export function PaymentsPage({ info }: { info: NodeInfo }) {
   const activity = useActivity();
-  const subtitle = "A final payment cannot be undone. Its time to final counts from its arrival at a replica of the payer's shard.";
+  const subtitle =
+    "A final payment cannot be undone. Its time to final counts from its arrival at a replica of the payer's shard.";
   return (
     <Page title="Payments" subtitle={subtitle} actions={<SampleButton info={info} />}>
       <SampleStatus info={info} />
       <Incomplete activity={activity} />
-      <Columns><RateChart activity={activity.reply} /><FinalChart activity={activity.reply} /></Columns>
+      <Columns>
+        <RateChart activity={activity.reply} />
+        <FinalChart activity={activity.reply} />
+      </Columns>
       <NewestPayments activity={activity} />
     </Page>
   );
@@ -22,7 +26,11 @@ export function PaymentsPage({ info }: { info: NodeInfo }) {
 export function ObjectsPage({ info }: { info: NodeInfo }) {
   const activity = useActivity();
   return (
-    <Page title="Objects" subtitle="An object is a program with its state. Open one to read its tables and call its methods." actions={<SampleButton info={info} />}>
+    <Page
+      title="Objects"
+      subtitle="An object is a program with its state. Open one to read its tables and call its methods."
+      actions={<SampleButton info={info} />}
+    >
       <SampleStatus info={info} />
       <Incomplete activity={activity} />
       <BusiestObjects activity={activity} closed={info.closed} />

@@ -7,21 +7,53 @@ import { OBJECT_COLUMNS } from "./lists.js";
 
 /** A program is stored in the shard of its objects. Without an object, the node looks in its own shard. */
 async function fetchModule(program: string, object?: string) {
-  const module = hexToBytes((await call<{ module: string }>("smt_getProgram", { program, object })).module);
-  if (programHash(module) !== program) throw new SmtError("unexpected_answer", "the node has sent a module with another hash");
+  const module = hexToBytes(
+    (await call<{ module: string }>("smt_getProgram", { program, object })).module,
+  );
+  if (programHash(module) !== program)
+    throw new SmtError("unexpected_answer", "the node has sent a module with another hash");
   return module;
 }
 
 export function ProgramPage({ hash }: { hash: string }) {
   const objects = useActivity().reply?.objects.filter(({ program }) => program === hash) ?? [];
-  const { reply: module, error } = useAsked(() => fetchModule(hash, objects[0]?.object), String(objects.length > 0));
+  const { reply: module, error } = useAsked(
+    () => fetchModule(hash, objects[0]?.object),
+    String(objects.length > 0),
+  );
   return (
-    <Page title="Program" subtitle={<Id of={hash} full />} actions={module && <button onClick={() => download(`${hash}.wasm`, module)}>Download the module</button>}>
-      <Card title="Module" note="Builds are reproducible, so you can build the program's source and compare the hashes." actions={<Reported />}>
-        {module ? <Facts of={[["Format", "WebAssembly"], ["Size", size(module.length)]]} /> : <Trouble of={error} what="The module" />}
+    <Page
+      title="Program"
+      subtitle={<Id of={hash} full />}
+      actions={
+        module && (
+          <button onClick={() => download(`${hash}.wasm`, module)}>Download the module</button>
+        )
+      }
+    >
+      <Card
+        title="Module"
+        note="Builds are reproducible, so you can build the program's source and compare the hashes."
+        actions={<Reported />}
+      >
+        {module ? (
+          <Facts
+            of={[
+              ["Format", "WebAssembly"],
+              ["Size", size(module.length)],
+            ]}
+          />
+        ) : (
+          <Trouble of={error} what="The module" />
+        )}
       </Card>
       <Card title="Busiest objects that run it" actions={<Reported />} flush>
-        <Table label="Objects" rows={objects} columns={OBJECT_COLUMNS} empty="None of the objects that the node lists runs this program." />
+        <Table
+          label="Objects"
+          rows={objects}
+          columns={OBJECT_COLUMNS}
+          empty="None of the objects that the node lists runs this program."
+        />
       </Card>
     </Page>
   );

@@ -30,9 +30,17 @@ async function start() {
   setTimeout(stop, DURATION_MS);
   try {
     const module = new Uint8Array(await (await fetch("./sample.wasm")).arrayBuffer());
-    const { accounts: [first] } = await connection.insist<{ accounts: DevelopmentAccount[] }>("smt_getDevelopmentAccounts");
+    const {
+      accounts: [first],
+    } = await connection.insist<{ accounts: DevelopmentAccount[] }>("smt_getDevelopmentAccounts");
     // This connection names no genesis, so it refuses to sign for anything but a development network.
-    await sendTraffic({ connection, module, signal, owner: first ? Key.import(first.secret) : Key.make(), opened: (room) => update({ room }) });
+    await sendTraffic({
+      connection,
+      module,
+      signal,
+      owner: first ? Key.import(first.secret) : Key.make(),
+      opened: (room) => update({ room }),
+    });
   } catch (error) {
     if (!signal.aborted) update({ error: error instanceof Error ? error.message : String(error) });
     stop();
@@ -42,20 +50,47 @@ async function start() {
 export function SampleButton({ info }: { info: NodeInfo }) {
   const { stop } = useSignal(run);
   if (info.kind !== "development" || !info.faucet) return null;
-  if (stop) return <button onClick={stop}><Icon of={Square} />Stop sample traffic</button>;
+  if (stop)
+    return (
+      <button onClick={stop}>
+        <Icon of={Square} />
+        Stop sample traffic
+      </button>
+    );
   const title = "For two minutes, this tab makes real payments and posts to a chat room.";
-  return <button class="primary" title={title} onClick={start}><Icon of={Play} />Send sample traffic</button>;
+  return (
+    <button class="primary" title={title} onClick={start}>
+      <Icon of={Play} />
+      Send sample traffic
+    </button>
+  );
 }
 
 export function SampleStatus({ info }: { info: NodeInfo }) {
   const { stop, room, error } = useSignal(run);
-  if (error) return <Notice tone="bad">The sample traffic has stopped: <Foreign text={error} /></Notice>;
+  if (error)
+    return (
+      <Notice tone="bad">
+        The sample traffic has stopped: <Foreign text={error} />
+      </Notice>
+    );
   // A closed network lists no objects, so this link is the only way to the room.
-  if (!stop) return room && info.closed ? <Notice>The sample traffic has created <a href={href("object", room)}>a chat room</a>.</Notice> : null;
+  if (!stop)
+    return room && info.closed ? (
+      <Notice>
+        The sample traffic has created <a href={href("object", room)}>a chat room</a>.
+      </Notice>
+    ) : null;
   return (
     <Notice tone="info">
-      {room ? <>For two minutes, sample users in this tab pay each other and post to <a href={href("object", room)}>a chat room</a>.</>
-        : "Funding sample users from the faucet, and publishing a chat room …"}
+      {room ? (
+        <>
+          For two minutes, sample users in this tab pay each other and post to{" "}
+          <a href={href("object", room)}>a chat room</a>.
+        </>
+      ) : (
+        "Funding sample users from the faucet, and publishing a chat room …"
+      )}
     </Notice>
   );
 }

@@ -1,7 +1,16 @@
 import { call, type Reply, useAsked } from "../net.js";
 import { type Cut, type NodeInfo } from "../rpc.js";
 import { type Activity } from "./activity.js";
-import { DISTRICT_LEVELS, districtOf, type Health, isIn, type Shard, shardsOf, tritsOf, wordsAt } from "./hierarchy.js";
+import {
+  DISTRICT_LEVELS,
+  districtOf,
+  type Health,
+  isIn,
+  type Shard,
+  shardsOf,
+  tritsOf,
+  wordsAt,
+} from "./hierarchy.js";
 
 type Finding = [word: string, health: Health];
 
@@ -15,7 +24,8 @@ async function findingsIn(triangle: string, level: number, levels: number): Prom
     if (!part) continue;
     // A shard whose time is ahead is open although it works.
     const isAhead = Number(part.time_us) > Number(end_us);
-    if (part.round !== round || (part.open > 0 && depth >= level && !isAhead)) found.push([word, "stalled"]);
+    if (part.round !== round || (part.open > 0 && depth >= level && !isAhead))
+      found.push([word, "stalled"]);
     else if (part.open === 0) found.push([word, "working"]);
     else if (levels <= 1 || depth >= level) found.push([word, "degraded"]);
     else found.push(...(await findingsIn(word, level, levels - 1).catch(() => [])));
@@ -27,10 +37,20 @@ async function findingsIn(triangle: string, level: number, levels: number): Prom
  * The cells of a triangle with their health. Shards of the node's district report it themselves; of all else, only the cut tells.
  * While the node does not answer, it is unknown.
  */
-export function useShards({ level, committee_size, shard }: NodeInfo, activity: Reply<Activity>, within = "root"): Shard[] {
+export function useShards(
+  { level, committee_size, shard }: NodeInfo,
+  activity: Reply<Activity>,
+  within = "root",
+): Shard[] {
   const { reply, error } = useAsked(() => findingsIn(within, level, DISTRICT_LEVELS), within, 4000);
-  const inCut = (cell: string) => (error ? undefined : reply)?.find(([word]) => isIn(cell, word))?.[1] ?? "unknown";
+  const inCut = (cell: string) =>
+    (error ? undefined : reply)?.find(([word]) => isIn(cell, word))?.[1] ?? "unknown";
   const words = wordsAt(level, within);
   if (!isIn(within, districtOf(shard))) return words.map((word) => ({ word, health: inCut(word) }));
-  return shardsOf(words, committee_size, activity.error ? undefined : activity.reply, words.filter((word) => inCut(word) === "stalled"));
+  return shardsOf(
+    words,
+    committee_size,
+    activity.error ? undefined : activity.reply,
+    words.filter((word) => inCut(word) === "stalled"),
+  );
 }

@@ -1,7 +1,24 @@
 import { useReply } from "../net.js";
 import { type Cut, type NodeInfo, type Part } from "../rpc.js";
 import { NotFound } from "../shell/fallbacks.js";
-import { Amount, Badge, Card, type Column, Columns, counted, Facts, href, Id, Money, Page, rate, Reported, Table, Time, Trouble } from "../ui.js";
+import {
+  Amount,
+  Badge,
+  Card,
+  type Column,
+  Columns,
+  counted,
+  Facts,
+  href,
+  Id,
+  Money,
+  Page,
+  rate,
+  Reported,
+  Table,
+  Time,
+  Trouble,
+} from "../ui.js";
 import { useActivity } from "./activity.js";
 import { isWord, kindOf, parentOf, type Shard, tritsOf } from "./hierarchy.js";
 import { useShards } from "./shards.js";
@@ -10,16 +27,38 @@ import { HealthBadge, Triangle } from "./triangle.js";
 /** The way up from a shard or triangle. */
 export function Ancestors({ of }: { of: string }) {
   const parent = parentOf(of);
-  return parent === "root" ? <a href="#/">Network</a> : <><Ancestors of={parent} /> / <a href={href("triangle", parent)}>Triangle {parent}</a></>;
+  return parent === "root" ? (
+    <a href="#/">Network</a>
+  ) : (
+    <>
+      <Ancestors of={parent} /> / <a href={href("triangle", parent)}>Triangle {parent}</a>
+    </>
+  );
 }
 
-export const ShardLink = ({ word }: { word: string }) => <a href={href("shard", word)}>{isWord(word) ? word : "?"}</a>;
+export const ShardLink = ({ word }: { word: string }) => (
+  <a href={href("shard", word)}>{isWord(word) ? word : "?"}</a>
+);
 
 function CutCard({ triangle, level }: { triangle: string; level: number }) {
   const { reply: cut, error } = useReply<Cut>("smt_getGlobalCut", { triangle }, 2000);
   const kind = tritsOf(triangle).length + 1 < level ? "triangle" : "shard";
   const columns: Column<Part>[] = [
-    { name: "Part", cell: (part) => <><a href={href(kind, part.triangle)}>{kind} {part.triangle}</a> {part.open > 0 && <Badge tone="bad">{part.open} {Number(part.time_us) > Date.now() * 1000 ? "silent or ahead" : "silent"}</Badge>}</> },
+    {
+      name: "Part",
+      cell: (part) => (
+        <>
+          <a href={href(kind, part.triangle)}>
+            {kind} {part.triangle}
+          </a>{" "}
+          {part.open > 0 && (
+            <Badge tone="bad">
+              {part.open} {Number(part.time_us) > Date.now() * 1000 ? "silent or ahead" : "silent"}
+            </Badge>
+          )}
+        </>
+      ),
+    },
     { name: "Epoch", cell: ({ epoch }) => <Amount of={epoch} />, align: "right" },
     { name: "In accounts", cell: ({ supply }) => <Money of={supply} />, align: "right" },
   ];
@@ -34,10 +73,17 @@ function CutCard({ triangle, level }: { triangle: string; level: number }) {
             ["In accounts", <Money of={cut.supply} />],
             ["In flight between its shards", <Money of={cut.in_flight} />],
             ["Credited early", cut.early !== "0" && <Money of={cut.early} />],
-            ["Silent", cut.open === 0 ? "nobody" : `${counted(cut.open, "part")}, without a header of this round's time, so the newest known state stands in`],
+            [
+              "Silent",
+              cut.open === 0
+                ? "nobody"
+                : `${counted(cut.open, "part")}, without a header of this round's time, so the newest known state stands in`,
+            ],
           ]}
         />
-      ) : <Trouble of={error} what="The cut" />}
+      ) : (
+        <Trouble of={error} what="The cut" />
+      )}
       {cut && cut.parts.length > 0 && <Table label="Parts" rows={cut.parts} columns={columns} />}
     </Card>
   );
@@ -58,20 +104,36 @@ const TRIANGLE_COLUMNS: Column<Shard>[] = [
 
 function Inside({ word, info }: { word: string; info: NodeInfo }) {
   const shards = useShards(info, useActivity(), word);
-  const [cells, columns] = kindOf(shards[0]!.word, info.level) === "shard" ? ["Shards", SHARD_COLUMNS] : ["Triangles", TRIANGLE_COLUMNS];
-  const subtitle = "In each round, every triangle combines the states of its three parts. The summary at the top accounts for all money.";
+  const [cells, columns] =
+    kindOf(shards[0]!.word, info.level) === "shard"
+      ? ["Shards", SHARD_COLUMNS]
+      : ["Triangles", TRIANGLE_COLUMNS];
+  const subtitle =
+    "In each round, every triangle combines the states of its three parts. The summary at the top accounts for all money.";
   return (
-    <Page kind={<Ancestors of={word} />} title={word === "root" ? "Global cut" : `Triangle ${word}`} subtitle={subtitle}>
+    <Page
+      kind={<Ancestors of={word} />}
+      title={word === "root" ? "Global cut" : `Triangle ${word}`}
+      subtitle={subtitle}
+    >
       <Columns wide="right">
-        <Card title="Hierarchy" actions={<Reported />}><Triangle shards={shards} info={info} within={word} /></Card>
+        <Card title="Hierarchy" actions={<Reported />}>
+          <Triangle shards={shards} info={info} within={word} />
+        </Card>
         <CutCard triangle={word} level={info.level} />
       </Columns>
-      <Card title={cells} actions={<Reported />} flush><Table label={cells} rows={shards} columns={columns} /></Card>
+      <Card title={cells} actions={<Reported />} flush>
+        <Table label={cells} rows={shards} columns={columns} />
+      </Card>
     </Page>
   );
 }
 
 export function TrianglePage({ word, info }: { word: string; info: NodeInfo }) {
   const exists = word === "root" || (isWord(word) && tritsOf(word).length < info.level);
-  return exists ? <Inside word={word} info={info} /> : <NotFound>This network has no such triangle.</NotFound>;
+  return exists ? (
+    <Inside word={word} info={info} />
+  ) : (
+    <NotFound>This network has no such triangle.</NotFound>
+  );
 }

@@ -4,7 +4,8 @@ import { type NodeInfo } from "../rpc.js";
 import { Foreign, Icon, Notice } from "../ui.js";
 import { find, type Match } from "./find.js";
 
-const NOTHING = "Nothing has this name. Try an id, an address, a program's hash, an object's name, a shard, a replica such as 0/1, an ordinal or an epoch.";
+const NOTHING =
+  "Nothing has this name. Try an id, an address, a program's hash, an object's name, a shard, a replica such as 0/1, an ordinal or an epoch.";
 
 export function Search({ info }: { info?: NodeInfo }) {
   const [outcome, setOutcome] = useState<Match[] | Error>();
@@ -16,7 +17,8 @@ export function Search({ info }: { info?: NodeInfo }) {
     setOutcome(undefined);
   };
   useEffect(() => {
-    const clicked = ({ target }: Event) => input.current?.form?.contains(target as Node) || dismiss();
+    const clicked = ({ target }: Event) =>
+      input.current?.form?.contains(target as Node) || dismiss();
     addEventListener("popstate", dismiss);
     addEventListener("pointerdown", clicked);
     return () => {
@@ -37,11 +39,33 @@ export function Search({ info }: { info?: NodeInfo }) {
   };
   return (
     <form role="search" class="search" onSubmit={submit} onInput={dismiss}>
-      <input ref={input} name="text" type="search" required disabled={!info} autocomplete="off" spellcheck={false} aria-label="Search" placeholder="Id, address, name or shard" />
-      <button aria-label="Find" disabled={!info}><Icon of={SearchIcon} /></button>
+      <input
+        ref={input}
+        name="text"
+        type="search"
+        required
+        disabled={!info}
+        autocomplete="off"
+        spellcheck={false}
+        aria-label="Search"
+        placeholder="Id, address, name or shard"
+      />
+      <button aria-label="Find" disabled={!info}>
+        <Icon of={SearchIcon} />
+      </button>
       {outcome && (
         <div class="results">
-          {outcome instanceof Error ? <Notice tone="bad"><Foreign text={outcome.message} /></Notice> : outcome.map(({ name, to }) => <a href={to}><Foreign text={name} /></a>)}
+          {outcome instanceof Error ? (
+            <Notice tone="bad">
+              <Foreign text={outcome.message} />
+            </Notice>
+          ) : (
+            outcome.map(({ name, to }) => (
+              <a href={to}>
+                <Foreign text={name} />
+              </a>
+            ))
+          )}
         </div>
       )}
     </form>

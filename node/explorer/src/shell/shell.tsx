@@ -17,23 +17,44 @@ const SECTIONS: { name: string; views: [string, ...string[]] }[] = [
 ];
 
 const Brand = () => (
-  <a class="brand" href="#/"><svg viewBox="0 0 24 22" aria-hidden="true"><path d="M12 0l5.6 10H6.4zM5.6 11.4l5.6 10H0zM18.4 11.4l5.6 10H12.8z" /></svg>smt-node</a>
+  <a class="brand" href="#/">
+    <svg viewBox="0 0 24 22" aria-hidden="true">
+      <path d="M12 0l5.6 10H6.4zM5.6 11.4l5.6 10H0zM18.4 11.4l5.6 10H12.8z" />
+    </svg>
+    smt-node
+  </a>
 );
 
 const Kind = ({ info }: { info: NodeInfo }) => (
   <>
-    {info.kind !== "value" && <Badge tone="warn" title="Its money is worthless.">{info.kind === "test" ? "Test network" : "Development"}</Badge>}
-    {info.closed && <Badge title="Payments are public, the contents of objects are not.">Closed network</Badge>}
+    {info.kind !== "value" && (
+      <Badge tone="warn" title="Its money is worthless.">
+        {info.kind === "test" ? "Test network" : "Development"}
+      </Badge>
+    )}
+    {info.closed && (
+      <Badge title="Payments are public, the contents of objects are not.">Closed network</Badge>
+    )}
   </>
 );
 
-const roleOf = ({ shard, replica, committee_size }: NodeInfo) => foreign(replica < committee_size ? `Replica ${shard}/${replica}` : `Follower of shard ${shard}`);
+const roleOf = ({ shard, replica, committee_size }: NodeInfo) =>
+  foreign(replica < committee_size ? `Replica ${shard}/${replica}` : `Follower of shard ${shard}`);
 
 /** Why the page's figures may be out of date. */
 function useOutage({ error }: Reply<NodeInfo>): ComponentChildren {
   const connected = useConnected();
-  if (error?.kind === "wrong_network") return <>Another network runs here now. <button class="small" onClick={() => location.reload()}>Show it</button></>;
-  if (connected === false) return "The connection is lost; trying again. What you see may be out of date.";
+  if (error?.kind === "wrong_network")
+    return (
+      <>
+        Another network runs here now.{" "}
+        <button class="small" onClick={() => location.reload()}>
+          Show it
+        </button>
+      </>
+    );
+  if (connected === false)
+    return "The connection is lost; trying again. What you see may be out of date.";
   return error && "The node does not answer; trying again. What you see may be out of date.";
 }
 
@@ -56,22 +77,37 @@ export function Shell({ route, node, chip, alerts, children }: ShellProps) {
     <>
       <header class="top">
         <div class="bar">
-          <div class="row"><Brand />{info && <Kind info={info} />}</div>
+          <div class="row">
+            <Brand />
+            {info && <Kind info={info} />}
+          </div>
           <nav aria-label="Sections">
-            {SECTIONS.map(({ name, views }) => <a href={href(views[0])} aria-current={views.includes(view) ? "page" : undefined}>{name}</a>)}
+            {SECTIONS.map(({ name, views }) => (
+              <a href={href(views[0])} aria-current={views.includes(view) ? "page" : undefined}>
+                {name}
+              </a>
+            ))}
           </nav>
           <Search info={info} />
           <div class="chip">{chip}</div>
         </div>
       </header>
       <aside class="alerts" aria-label="Warnings">
-        {outage && <Notice tone="warn"><span id="status">{outage}</span></Notice>}
+        {outage && (
+          <Notice tone="warn">
+            <span id="status">{outage}</span>
+          </Notice>
+        )}
         {alerts}
       </aside>
       {children}
       <footer class="bottom">
         <span>Green marks what this browser has verified. Everything else is the node's word.</span>
-        {info && !outage && <span><span id="status">{roleOf(info)}</span> · smt-node {foreign(info.version)}</span>}
+        {info && !outage && (
+          <span>
+            <span id="status">{roleOf(info)}</span> · smt-node {foreign(info.version)}
+          </span>
+        )}
       </footer>
     </>
   );

@@ -5,7 +5,14 @@ import { foreign } from "./format.js";
 
 /** An icon of the package `lucide`. Screen readers skip it. */
 export const Icon = ({ of }: { of: IconNode }) =>
-  useMemo(() => <svg class="icon" viewBox="0 0 24 24" aria-hidden="true">{of.map(([tag, attributes]) => h(tag, attributes as object))}</svg>, [of]);
+  useMemo(
+    () => (
+      <svg class="icon" viewBox="0 0 24 24" aria-hidden="true">
+        {of.map(([tag, attributes]) => h(tag, attributes as object))}
+      </svg>
+    ),
+    [of],
+  );
 
 async function writeClipboard(text: string) {
   if (navigator.clipboard) return navigator.clipboard.writeText(text);
@@ -27,27 +34,68 @@ export function Copy({ text, what = "" }: { text: string; what?: string }) {
     const timer = outcome && setTimeout(() => setOutcome(undefined), 1500);
     return () => clearTimeout(timer);
   }, [outcome]);
-  const copy = () => writeClipboard(text).then(() => setOutcome({ icon: Check, label: "Copied" }), () => setOutcome({ icon: X, label: "The browser refuses to copy" }));
+  const copy = () =>
+    writeClipboard(text).then(
+      () => setOutcome({ icon: Check, label: "Copied" }),
+      () => setOutcome({ icon: X, label: "The browser refuses to copy" }),
+    );
   const label = outcome?.label ?? `Copy ${what}`.trim();
-  return <button type="button" class="copy" title={label} aria-label={label} onClick={copy}><Icon of={outcome?.icon ?? CopyIcon} /></button>;
+  return (
+    <button type="button" class="copy" title={label} aria-label={label} onClick={copy}>
+      <Icon of={outcome?.icon ?? CopyIcon} />
+    </button>
+  );
 }
 
 /** A command for a terminal. */
-export const Command = ({ text }: { text: string }) => <div class="command"><pre>{foreign(text)}</pre><Copy text={foreign(text)} what="the command" /></div>;
+export const Command = ({ text }: { text: string }) => (
+  <div class="command">
+    <pre>{foreign(text)}</pre>
+    <Copy text={foreign(text)} what="the command" />
+  </div>
+);
 
 /** One input with its label. */
-export const Field = ({ label, hint, error, children }: { label: ComponentChildren; hint?: ComponentChildren; error?: string; children: ComponentChildren }) => (
+export const Field = ({
+  label,
+  hint,
+  error,
+  children,
+}: {
+  label: ComponentChildren;
+  hint?: ComponentChildren;
+  error?: string;
+  children: ComponentChildren;
+}) => (
   <label class="field">
-    <span>{label} {hint && <small>{hint}</small>}</span>
+    <span>
+      {label} {hint && <small>{hint}</small>}
+    </span>
     {children}
-    {error && <small class="trouble" role="alert">{error}</small>}
+    {error && (
+      <small class="trouble" role="alert">
+        {error}
+      </small>
+    )}
   </label>
 );
 
 /** Links to the parts of a view. */
-export const Tabs = ({ label, current, of }: { label: string; current: string; of: { id: string; name: ComponentChildren; to: string }[] }) => (
+export const Tabs = ({
+  label,
+  current,
+  of,
+}: {
+  label: string;
+  current: string;
+  of: { id: string; name: ComponentChildren; to: string }[];
+}) => (
   <nav class="tabs" aria-label={label}>
-    {of.map(({ id, name, to }) => <a key={id} href={to} aria-current={id === current ? "page" : undefined}>{name}</a>)}
+    {of.map(({ id, name, to }) => (
+      <a key={id} href={to} aria-current={id === current ? "page" : undefined}>
+        {name}
+      </a>
+    ))}
   </nav>
 );
 
@@ -60,7 +108,10 @@ export function useAction() {
       await action();
       setState({ busy: false });
     } catch (error) {
-      setState({ busy: false, error: foreign(error instanceof Error ? error.message : String(error)) });
+      setState({
+        busy: false,
+        error: foreign(error instanceof Error ? error.message : String(error)),
+      });
     }
   };
   return { ...state, run };

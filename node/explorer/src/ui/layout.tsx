@@ -58,13 +58,37 @@ export const Card = ({ title, note, actions, flush, id, children }: CardProps) =
 );
 
 /** Two columns on a wide screen, one on a narrow one. Put several cards into one column with `<div class="stack">`. */
-export const Columns = ({ wide, children }: { wide?: "left" | "right"; children: ComponentChildren }) => <div class="columns" data-wide={wide}>{children}</div>;
+export const Columns = ({
+  wide,
+  children,
+}: {
+  wide?: "left" | "right";
+  children: ComponentChildren;
+}) => (
+  <div class="columns" data-wide={wide}>
+    {children}
+  </div>
+);
 
 /** A row of `Stat`s. */
-export const Stats = ({ children }: { children: ComponentChildren }) => <div class="stats">{children}</div>;
+export const Stats = ({ children }: { children: ComponentChildren }) => (
+  <div class="stats">{children}</div>
+);
 
 /** A key figure. With `to` (see `href`), all of it is a link. */
-export function Stat({ label, note, to, id, children }: { label: ComponentChildren; note?: ComponentChildren; to?: string; id?: string; children: ComponentChildren }) {
+export function Stat({
+  label,
+  note,
+  to,
+  id,
+  children,
+}: {
+  label: ComponentChildren;
+  note?: ComponentChildren;
+  to?: string;
+  id?: string;
+  children: ComponentChildren;
+}) {
   const content = (
     <>
       <div class="stat-label">{label}</div>
@@ -72,12 +96,27 @@ export function Stat({ label, note, to, id, children }: { label: ComponentChildr
       {note && <div class="stat-note">{note}</div>}
     </>
   );
-  return to ? <a class="stat" id={id} href={to}>{content}</a> : <div class="stat" id={id}>{content}</div>;
+  return to ? (
+    <a class="stat" id={id} href={to}>
+      {content}
+    </a>
+  ) : (
+    <div class="stat" id={id}>
+      {content}
+    </div>
+  );
 }
 
 /** Names and their values. Those without a value are left out. */
 export const Facts = ({ of }: { of: [string, ComponentChildren][] }) => (
   <dl class="facts">
-    {of.filter(([, value]) => value !== undefined && value !== false).map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}
+    {of
+      .filter(([, value]) => value !== undefined && value !== false)
+      .map(([name, value]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>{value}</dd>
+        </div>
+      ))}
   </dl>
 );

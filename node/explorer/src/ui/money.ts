@@ -17,8 +17,14 @@ export function moneyText(units: string | bigint, currency?: Currency): string {
 export function parseMoney(text: string, currency?: Currency): bigint {
   const decimals = currency?.decimals ?? 0;
   const [, whole, fraction = ""] = /^(\d{1,20})(?:\.(\d+))?$/.exec(text.trim()) ?? [];
-  const units = whole && fraction.length <= decimals ? BigInt(whole + fraction.padEnd(decimals, "0")) : 0n;
-  if (units > AMOUNT_MAX) throw new RangeError(`the amount can be at most ${moneyText(AMOUNT_MAX, currency)}`);
+  const units =
+    whole && fraction.length <= decimals ? BigInt(whole + fraction.padEnd(decimals, "0")) : 0n;
+  if (units > AMOUNT_MAX)
+    throw new RangeError(`the amount can be at most ${moneyText(AMOUNT_MAX, currency)}`);
   if (units > 0n) return units;
-  throw new RangeError(decimals === 0 ? "the amount must be a whole number above 0" : `the amount must be a number above 0, such as 2.5, with at most ${decimals} digits after the point`);
+  throw new RangeError(
+    decimals === 0
+      ? "the amount must be a whole number above 0"
+      : `the amount must be a number above 0, such as 2.5, with at most ${decimals} digits after the point`,
+  );
 }

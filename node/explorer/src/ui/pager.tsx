@@ -17,7 +17,12 @@ export function Pager({ back, next, names = ["Newer", "Older"], children }: Page
   return (
     <div class="pager">
       <span class="quiet">{children}</span>
-      {(back || next) && [back, next].map((turn, at) => <button type="button" class="small" disabled={!turn} onClick={turn}>{names[at]}</button>)}
+      {(back || next) &&
+        [back, next].map((turn, at) => (
+          <button type="button" class="small" disabled={!turn} onClick={turn}>
+            {names[at]}
+          </button>
+        ))}
     </div>
   );
 }
@@ -28,7 +33,11 @@ export function useSlice<T>(all: T[], size: number, noun: string) {
   const start = wanted < all.length ? wanted : 0;
   const end = Math.min(start + size, all.length);
   const pager = all.length > size && (
-    <Pager names={["Previous", "Next"]} back={start > 0 ? () => setStart(start - size) : undefined} next={end < all.length ? () => setStart(end) : undefined}>
+    <Pager
+      names={["Previous", "Next"]}
+      back={start > 0 ? () => setStart(start - size) : undefined}
+      next={end < all.length ? () => setStart(end) : undefined}
+    >
       {grouped(start + 1)} to {grouped(end)} of {counted(all.length, noun)}
     </Pager>
   );
@@ -44,6 +53,7 @@ export function useCursors<Cursor>(query: string) {
     cursor: cursors.at(-1),
     page: cursors.length,
     back: cursors.length > 0 ? () => keep({ query, cursors: cursors.slice(0, -1) }) : undefined,
-    towards: (next: Cursor | undefined) => (next === undefined ? undefined : () => keep({ query, cursors: [...cursors, next] })),
+    towards: (next: Cursor | undefined) =>
+      next === undefined ? undefined : () => keep({ query, cursors: [...cursors, next] }),
   };
 }

@@ -32,7 +32,8 @@ function useFit() {
     const fit = () => {
       if (element.clientWidth !== width) element.removeAttribute("data-stacked");
       width = element.clientWidth;
-      if (element.firstElementChild!.clientWidth > width + 1) element.setAttribute("data-stacked", "");
+      if (element.firstElementChild!.clientWidth > width + 1)
+        element.setAttribute("data-stacked", "");
     };
     // An observer must not resize what it observes within the same frame.
     const observer = new ResizeObserver(() => (request = requestAnimationFrame(fit)));
@@ -51,11 +52,23 @@ function Rows<Row>({ label, columns, rows, keyOf }: TableProps<Row>) {
   return (
     <div class="table" ref={useFit()}>
       <table aria-label={label}>
-        <thead><tr>{columns.map(({ name, align }) => <th scope="col" class={align}>{name}</th>)}</tr></thead>
+        <thead>
+          <tr>
+            {columns.map(({ name, align }) => (
+              <th scope="col" class={align}>
+                {name}
+              </th>
+            ))}
+          </tr>
+        </thead>
         <tbody>
           {rows.map((row, index) => (
             <tr key={keyOf?.(row) ?? index}>
-              {columns.map(({ name, cell, align, wide }) => <td data-name={name} class={wide ? "wide" : align}>{cell(row)}</td>)}
+              {columns.map(({ name, cell, align, wide }) => (
+                <td data-name={name} class={wide ? "wide" : align}>
+                  {cell(row)}
+                </td>
+              ))}
             </tr>
           ))}
         </tbody>
@@ -65,5 +78,9 @@ function Rows<Row>({ label, columns, rows, keyOf }: TableProps<Row>) {
 }
 
 export function Table<Row>(props: TableProps<Row>) {
-  return props.rows.length > 0 ? <Rows key={props.label} {...props} /> : <Empty>{props.empty ?? "Nothing is here yet."}</Empty>;
+  return props.rows.length > 0 ? (
+    <Rows key={props.label} {...props} />
+  ) : (
+    <Empty>{props.empty ?? "Nothing is here yet."}</Empty>
+  );
 }

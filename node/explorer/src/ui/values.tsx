@@ -11,10 +11,17 @@ export const NetworkContext = createContext<Network | undefined>(undefined);
 export const useCurrency = () => useContext(NetworkContext)?.currency;
 
 /** A whole number with all its digits. */
-export const Amount = ({ of }: { of: string | number | bigint }) => <data value={String(of)}>{grouped(foreign(String(of)))}</data>;
+export const Amount = ({ of }: { of: string | number | bigint }) => (
+  <data value={String(of)}>{grouped(foreign(String(of)))}</data>
+);
 
 /** Base units in the network's currency. A figure without the currency's name is in base units. */
-export const Money = ({ of, sign }: { of: string | bigint; sign?: "+" | "−" }) => <data value={String(of)}>{sign}{moneyText(foreign(String(of)), useCurrency())}</data>;
+export const Money = ({ of, sign }: { of: string | bigint; sign?: "+" | "−" }) => (
+  <data value={String(of)}>
+    {sign}
+    {moneyText(foreign(String(of)), useCurrency())}
+  </data>
+);
 
 /** What a stranger has written. It cannot reorder, cover or push away the text around it. */
 export const Foreign = ({ text }: { text: string }) => <bdi class="foreign">{foreign(text)}</bdi>;
@@ -37,7 +44,12 @@ interface IdProps {
 export function Id({ of, to, full }: IdProps) {
   const id = foreign(of);
   const text = <code title={full ? undefined : id}>{full ? id : short(id)}</code>;
-  return <span class={full ? "id full" : "id"}>{to ? <a href={`#/${to}/${id}`}>{text}</a> : text}<Copy text={id} what={short(id)} /></span>;
+  return (
+    <span class={full ? "id full" : "id"}>
+      {to ? <a href={`#/${to}/${id}`}>{text}</a> : text}
+      <Copy text={id} what={short(id)} />
+    </span>
+  );
 }
 
 /** An address that links to its account or object. */

@@ -6,18 +6,33 @@ export function EndpointForm({ children }: { children?: ComponentChildren }) {
   const { error, run } = useAction();
   const submit = (event: Event) => {
     event.preventDefault();
-    const chosen = endpointOf(String(new FormData(event.currentTarget as HTMLFormElement).get("endpoint")).trim());
+    const chosen = endpointOf(
+      String(new FormData(event.currentTarget as HTMLFormElement).get("endpoint")).trim(),
+    );
     void run(() => {
-      if (!chosen) throw new Error("An endpoint is a URL that begins with http:// or https:// and has no password.");
+      if (!chosen)
+        throw new Error(
+          "An endpoint is a URL that begins with http:// or https:// and has no password.",
+        );
       location.search = String(new URLSearchParams({ endpoint: chosen }));
     });
   };
   return (
     <Card title="Endpoint">
       {children}
-      <p>A copy of this page works with any node whose <code>allowed_origins</code> admit it.</p>
+      <p>
+        A copy of this page works with any node whose <code>allowed_origins</code> admit it.
+      </p>
       <form class="one-field" onSubmit={submit}>
-        <Field label="URL of a node"><input name="endpoint" required inputMode="url" spellcheck={false} defaultValue={endpoint} /></Field>
+        <Field label="URL of a node">
+          <input
+            name="endpoint"
+            required
+            inputMode="url"
+            spellcheck={false}
+            defaultValue={endpoint}
+          />
+        </Field>
         <button>Connect</button>
         {error && <Notice tone="bad">{error}</Notice>}
       </form>

@@ -21,7 +21,8 @@ async function fetchLarge(head: GenesisReply): Promise<Network> {
     progress.set({ done: params.offset, total: Number(head.file_bytes) });
     return connection.call("smt_getGenesis", params);
   });
-  if (reply.file === undefined) throw new SmtError("unverifiable", "the node does not send the genesis file");
+  if (reply.file === undefined)
+    throw new SmtError("unverifiable", "the node does not send the genesis file");
   return verifyGenesis(reply);
 }
 
@@ -30,7 +31,8 @@ async function fetchNetwork(earlier?: Promise<Network>): Promise<Network> {
   const head = await call<GenesisReply>("smt_getGenesis");
   if (head.file !== undefined) return verifyGenesis(head);
   await earlier?.catch(() => undefined);
-  if (!large || large.hash !== head.hash) large = await fetchLarge(head).finally(() => progress.set(undefined));
+  if (!large || large.hash !== head.hash)
+    large = await fetchLarge(head).finally(() => progress.set(undefined));
   return large;
 }
 
@@ -40,7 +42,10 @@ export const useGenesisProgress = () => useSignal(progress);
 /** The network whose genesis file the endpoint sends. Its hash is computed from that file, and need not be the pinned one. */
 export function offeredNetwork(): Promise<Network> {
   if (fetched?.pinChanges !== pinChanges()) {
-    const attempt = (fetched = { network: fetchNetwork(fetched?.network), pinChanges: pinChanges() });
+    const attempt = (fetched = {
+      network: fetchNetwork(fetched?.network),
+      pinChanges: pinChanges(),
+    });
     attempt.network.catch(() => fetched === attempt && (fetched = undefined));
   }
   return fetched.network;

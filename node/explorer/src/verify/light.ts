@@ -42,21 +42,32 @@ async function load(): ReturnType<typeof lightClient> {
     return await lightClient(await answer.arrayBuffer());
   } catch (error) {
     loaded = undefined;
-    throw new SmtError("unverifiable", `this browser cannot load light.wasm (${(error as Error).message})`, true);
+    throw new SmtError(
+      "unverifiable",
+      `this browser cannot load light.wasm (${(error as Error).message})`,
+      true,
+    );
   }
 }
 
 /** Checks the proof file that `fetchFile` returns in hex, under the key that the network's genesis names. */
-export async function checkProof(network: Network, fetchFile: () => Promise<string | undefined>): Promise<Shown> {
+export async function checkProof(
+  network: Network,
+  fetchFile: () => Promise<string | undefined>,
+): Promise<Shown> {
   const key = network.verifyingKey ?? (network.kind === "development" && "development");
-  if (!network.hasProofs || !key) throw new SmtError("no_proofs", "this network has no recursive proofs");
+  if (!network.hasProofs || !key)
+    throw new SmtError("no_proofs", "this network has no recursive proofs");
   const file = await fetchFile();
   if (file === undefined) throw new SmtError("not_yet", "no recursive proof covers it yet", true);
   const verify = await (loaded ??= load());
   const name = network.hash + file;
   try {
-    const shown: Shown = remembered.get(name) ?? verify(bytesOf(file), network.hash, key, { epochMs: network.epochMs });
-    if (shown.forgeable && network.kind !== "development") throw new Error("anybody can forge proofs under its key");
+    const shown: Shown =
+      remembered.get(name) ??
+      verify(bytesOf(file), network.hash, key, { epochMs: network.epochMs });
+    if (shown.forgeable && network.kind !== "development")
+      throw new Error("anybody can forge proofs under its key");
     if (remembered.size >= REMEMBERED_MAX) remembered.clear();
     remembered.set(name, shown);
     return shown;

@@ -22,7 +22,11 @@ addEventListener("storage", ({ key }) => (key === PLACE || key === null) && chan
 /** Pins a hash, or forgets the pin. Asks before it replaces another one. Throws if the browser stores nothing. */
 export function pin(hash: string | undefined): void {
   const replaces = hash !== undefined && (pinned() ?? hash) !== hash;
-  if (replaces && !confirm("Replace the pinned genesis hash? This page will then verify another network.")) return;
+  if (
+    replaces &&
+    !confirm("Replace the pinned genesis hash? This page will then verify another network.")
+  )
+    return;
   if (hash) localStorage.setItem(PLACE, hash);
   else localStorage.removeItem(PLACE);
   changed();

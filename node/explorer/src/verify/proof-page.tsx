@@ -1,6 +1,21 @@
 import { ShieldOff } from "lucide";
 import { type Reply, useReply } from "../net.js";
-import { Ago, Badge, Card, Columns, Command, Empty, Facts, Foreign, grouped, Id, Money, Notice, Page, Time } from "../ui.js";
+import {
+  Ago,
+  Badge,
+  Card,
+  Columns,
+  Command,
+  Empty,
+  Facts,
+  Foreign,
+  grouped,
+  Id,
+  Money,
+  Notice,
+  Page,
+  Time,
+} from "../ui.js";
 import { EndpointForm } from "./endpoint-form.js";
 import { GenesisCard } from "./genesis-card.js";
 import { DatesApart, PROOF_BYTES, type Shown } from "./light.js";
@@ -15,7 +30,13 @@ function ProofDate({ us }: { us: string }) {
   const isOld = Date.now() - Number(us) / 1000 >= OLD_MS;
   return (
     <>
-      {us === "0" ? "genesis" : <><Time us={us} />, <Ago us={us} /></>}
+      {us === "0" ? (
+        "genesis"
+      ) : (
+        <>
+          <Time us={us} />, <Ago us={us} />
+        </>
+      )}
       {isOld && " (old: it may have changed since)"}
     </>
   );
@@ -23,12 +44,16 @@ function ProofDate({ us }: { us: string }) {
 
 /** Both dates of a file with a path, as sentences. */
 export const ProofDates = ({ of: { time_us, oldest_us } }: { of: DatesApart["dates"] }) => (
-  <>The shard's state is from <ProofDate us={time_us} />. The oldest shard state in the proof is from <ProofDate us={oldest_us} />.</>
+  <>
+    The shard's state is from <ProofDate us={time_us} />. The oldest shard state in the proof is
+    from <ProofDate us={oldest_us} />.
+  </>
 );
 
 function forgers({ value, network }: Verified<Shown>): string {
   if (value.forgeable) return "Anybody, because the secrets of its key are public.";
-  if (network.kind === "test") return "Whoever made a key in the genesis. On a test network that may be the coordinator alone.";
+  if (network.kind === "test")
+    return "Whoever made a key in the genesis. On a test network that may be the coordinator alone.";
   return "All participants of a key's ceremony together. Only its transcript shows that there was a ceremony.";
 }
 
@@ -42,10 +67,16 @@ function Proof({ proof }: { proof: Verified<Shown> }) {
         of={[
           ["Shards", <Claim of={proof} show={() => grouped(String(3 ** proof.network.level))} />],
           ["Sum of their epochs", <Claim of={proof} show={({ epochs }) => grouped(epochs)} />],
-          ["Oldest shard state", <Claim of={proof} show={({ oldest_us }) => <ProofDate us={oldest_us} />} />],
+          [
+            "Oldest shard state",
+            <Claim of={proof} show={({ oldest_us }) => <ProofDate us={oldest_us} />} />,
+          ],
           ["Supply", <Claim of={proof} show={({ supply }) => <Money of={supply} />} />],
           ["Root", <Claim of={proof} show={({ global_root }) => <Id of={global_root} />} />],
-          ["It does not say", "That this is the newest state, that it continues the state of an earlier proof, or that no quorum has signed another one."],
+          [
+            "It does not say",
+            "That this is the newest state, that it continues the state of an earlier proof, or that no quorum has signed another one.",
+          ],
           ["Who could forge it", forgers(proof)],
         ]}
       />
@@ -56,7 +87,11 @@ function Proof({ proof }: { proof: Verified<Shown> }) {
 /** Why the node has no proof, if it says so. */
 function NoProofReason() {
   const reason = useReply<{ reason?: string }>("smt_getProofStatus", {}, 5000).reply?.reason;
-  return reason ? <p>The node says: <Foreign text={reason} /></p> : null;
+  return reason ? (
+    <p>
+      The node says: <Foreign text={reason} />
+    </p>
+  ) : null;
 }
 
 /** Why a payment or an account is not shown under a recursive proof. */
@@ -64,19 +99,33 @@ export function Unproven({ of: error, what }: { of: Reply<unknown>["error"]; wha
   if (error instanceof DatesApart) {
     return (
       <Notice>
-        <p>The recursive proof does not verify this {what}, because its dates are too far apart. <ProofDates of={error.dates} /></p>
-        <p>The totals of money are only as recent as the oldest state. Another shard may have stopped, or the prover has kept an old state of it.</p>
+        <p>
+          The recursive proof does not verify this {what}, because its dates are too far apart.{" "}
+          <ProofDates of={error.dates} />
+        </p>
+        <p>
+          The totals of money are only as recent as the oldest state. Another shard may have
+          stopped, or the prover has kept an old state of it.
+        </p>
       </Notice>
     );
   }
   if (!error?.is("not_yet")) return <Unverified of={error} what="The recursive proof" />;
-  return <Notice><p>No recursive proof covers this {what} yet.</p><NoProofReason /></Notice>;
+  return (
+    <Notice>
+      <p>No recursive proof covers this {what} yet.</p>
+      <NoProofReason />
+    </Notice>
+  );
 }
 
 function NoProof({ isForGood }: { isForGood: boolean }) {
   return (
     <Empty icon={ShieldOff}>
-      <p>{isForGood ? "This network has no recursive proofs." : "There is no proof yet."} Receipts and signed states are verified without one.</p>
+      <p>
+        {isForGood ? "This network has no recursive proofs." : "There is no proof yet."} Receipts
+        and signed states are verified without one.
+      </p>
       <NoProofReason />
     </Empty>
   );
@@ -86,10 +135,22 @@ const Marks = () => (
   <Card title="What the marks mean">
     <Facts
       of={[
-        ["verified, in green", "This browser has read the figure from bytes that it has checked against the pinned genesis."],
-        ["reported", "It is the node's word. Lists, rates, times, operations and the answers of methods have no proofs."],
-        ["not pinned, or checked", "The check has passed, but against a genesis that the node has chosen."],
-        ["outdated", "The signatures are valid, but the state is dated more than a minute before or after this computer's time."],
+        [
+          "verified, in green",
+          "This browser has read the figure from bytes that it has checked against the pinned genesis.",
+        ],
+        [
+          "reported",
+          "It is the node's word. Lists, rates, times, operations and the answers of methods have no proofs.",
+        ],
+        [
+          "not pinned, or checked",
+          "The check has passed, but against a genesis that the node has chosen.",
+        ],
+        [
+          "outdated",
+          "The signatures are valid, but the state is dated more than a minute before or after this computer's time.",
+        ],
         ["old keys", "The signatures are valid, but their committee has been replaced since."],
       ]}
     />
@@ -99,20 +160,33 @@ const Marks = () => (
 export function ProofPage() {
   const { reply: proof, error } = useGlobalProof();
   return (
-    <Page title="Proof" subtitle={`One proof of ${PROOF_BYTES} bytes covers the state of the whole network. This browser checks it under the key that the genesis names.`}>
+    <Page
+      title="Proof"
+      subtitle={`One proof of ${PROOF_BYTES} bytes covers the state of the whole network. This browser checks it under the key that the genesis names.`}
+    >
       <Columns>
         <div class="stack">
-          <Card title="Newest proof" actions={proof?.value.forgeable && <Badge tone="warn">development key</Badge>}>
-            {proof ? <Proof proof={proof} />
-              : error?.is("not_yet", "no_proofs") ? <NoProof isForGood={error.is("no_proofs")} />
-              : <Unverified of={error} what="The proof" />}
+          <Card
+            title="Newest proof"
+            actions={proof?.value.forgeable && <Badge tone="warn">development key</Badge>}
+          >
+            {proof ? (
+              <Proof proof={proof} />
+            ) : error?.is("not_yet", "no_proofs") ? (
+              <NoProof isForGood={error.is("no_proofs")} />
+            ) : (
+              <Unverified of={error} what="The proof" />
+            )}
           </Card>
           <Marks />
         </div>
         <div class="stack">
           <GenesisCard />
           <EndpointForm>
-            <p>A node that serves this page could also change it. To rule that out, export the page and serve it yourself.</p>
+            <p>
+              A node that serves this page could also change it. To rule that out, export the page
+              and serve it yourself.
+            </p>
             <Command text="smt-node explorer site" />
           </EndpointForm>
         </div>

@@ -43,7 +43,10 @@ export const mayInspect = ({ network, owner }: Bench) => !network.isClosed || ow
 /** A signature names only the network's number. A node could make up a genesis with that of a real network, and prove anything under it. */
 export function requirePinForKeyFile({ caller, network }: Bench): void {
   if (caller.source !== "file" || network.isDevelopment || pinned() === network.hash) return;
-  throw new SmtError("unpinned", "nothing was signed. Before you use a key file on this network, open Proof and pin the genesis");
+  throw new SmtError(
+    "unpinned",
+    "nothing was signed. Before you use a key file on this network, open Proof and pin the genesis",
+  );
 }
 
 /** The library waits for a used-up rate if that takes less than the timeout. A user should rather see the error than wait for minutes. */
@@ -54,19 +57,36 @@ export const makeCall = ({ connection, caller, network }: Bench, call: Unsigned)
   connection.calls().make(caller.signer, call, network.prices && { timeout: PAID_CALL_MS });
 
 /** Calls a method of the node about the object, logged in as its owner where that is needed. */
-export const inspect = <T>({ connection, address, owner }: Bench, method: string, params: object = {}) =>
-  connection.call<T>(method, { object: address, ...params }, { signer: owner?.signer });
+export const inspect = <T>(
+  { connection, address, owner }: Bench,
+  method: string,
+  params: object = {},
+) => connection.call<T>(method, { object: address, ...params }, { signer: owner?.signer });
 
-export const fetchOf = (bench: Bench): Fetch => async (before, limit) => {
-  const { operations, next } = await inspect<{ operations: unknown[]; next: string }>(bench, "smt_getOperations", { before: String(before), limit });
-  return { operations: operations.map(readOperation), next: BigInt(next) };
-};
+export const fetchOf =
+  (bench: Bench): Fetch =>
+  async (before, limit) => {
+    const { operations, next } = await inspect<{ operations: unknown[]; next: string }>(
+      bench,
+      "smt_getOperations",
+      { before: String(before), limit },
+    );
+    return { operations: operations.map(readOperation), next: BigInt(next) };
+  };
 
 /** An upgrade changes the state without an operation of this one. */
 export const REFRESH_MS = 5000;
 
 /** What `ask` finds out about the object, kept up to date. It starts anew with other `inputs`. */
-export function useLive<T>(ask: (bench: Bench, before?: T) => Promise<T>, inputs: unknown[] = []): Reply<T> {
+export function useLive<T>(
+  ask: (bench: Bench, before?: T) => Promise<T>,
+  inputs: unknown[] = [],
+): Reply<T> {
   const bench = useBench();
-  return useAsked<T>((before) => ask(bench, before), JSON.stringify([bench.owner?.address, inputs]), REFRESH_MS, bench.changes);
+  return useAsked<T>(
+    (before) => ask(bench, before),
+    JSON.stringify([bench.owner?.address, inputs]),
+    REFRESH_MS,
+    bench.changes,
+  );
 }

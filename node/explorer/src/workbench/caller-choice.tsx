@@ -15,7 +15,13 @@ const EXPLANATIONS: Record<Caller["source"], string> = {
   file: "The page forgets this key when you reload it.",
 };
 
-export function CallerChoice({ callers: { all, current, owner, choose, add }, hasOwner }: { callers: Callers; hasOwner: boolean }) {
+export function CallerChoice({
+  callers: { all, current, owner, choose, add },
+  hasOwner,
+}: {
+  callers: Callers;
+  hasOwner: boolean;
+}) {
   const picker = useRef<HTMLInputElement>(null);
   const { run, error } = useAction();
   const accounts = all.filter((caller) => caller.source === "development" && caller !== owner);
@@ -28,24 +34,70 @@ export function CallerChoice({ callers: { all, current, owner, choose, add }, ha
     add(file.name, Key.import(secret.trim()));
   };
   return (
-    <Card id="caller-choice" title="Call as" actions={<span id="caller"><Address of={current.address} /></span>}>
+    <Card
+      id="caller-choice"
+      title="Call as"
+      actions={
+        <span id="caller">
+          <Address of={current.address} />
+        </span>
+      }
+    >
       <div class="row">
-        <Switch label="Caller" current={current.address} choose={choose} of={main.map((caller) => [caller.address, caller === owner ? "Owner" : foreign(caller.name)])} />
+        <Switch
+          label="Caller"
+          current={current.address}
+          choose={choose}
+          of={main.map((caller) => [
+            caller.address,
+            caller === owner ? "Owner" : foreign(caller.name),
+          ])}
+        />
         {accounts.length > 0 && (
-          <select class="small" aria-label="Development account" value={accounts.includes(current) ? current.address : ""} onChange={(event) => choose(event.currentTarget.value)}>
-            <option value="" disabled>Account …</option>
-            {accounts.map(({ name, address }) => <option key={address} value={address}>{foreign(name)}</option>)}
+          <select
+            class="small"
+            aria-label="Development account"
+            value={accounts.includes(current) ? current.address : ""}
+            onChange={(event) => choose(event.currentTarget.value)}
+          >
+            <option value="" disabled>
+              Account …
+            </option>
+            {accounts.map(({ name, address }) => (
+              <option key={address} value={address}>
+                {foreign(name)}
+              </option>
+            ))}
           </select>
         )}
-        <button type="button" class="small" onClick={() => picker.current!.click()}><Icon of={KeyRound} />Key file …</button>
+        <button type="button" class="small" onClick={() => picker.current!.click()}>
+          <Icon of={KeyRound} />
+          Key file …
+        </button>
         <input ref={picker} id="key-file" type="file" hidden onChange={() => run(load)} />
       </div>
-      {error && <small class="trouble" role="alert">This is no key file: {error}.</small>}
+      {error && (
+        <small class="trouble" role="alert">
+          This is no key file: {error}.
+        </small>
+      )}
       <small class="quiet">
         {EXPLANATIONS[current.source]}
-        {hasOwner && !owner && <> To call as the owner, open its key file, such as your wallet's <code>objects.key</code>. Do that only if you trust the server of this page.</>}
+        {hasOwner && !owner && (
+          <>
+            {" "}
+            To call as the owner, open its key file, such as your wallet's <code>objects.key</code>.
+            Do that only if you trust the server of this page.
+          </>
+        )}
       </small>
-      <datalist id="callers">{all.map(({ name, address }) => <option key={address} value={address}>{foreign(name)}</option>)}</datalist>
+      <datalist id="callers">
+        {all.map(({ name, address }) => (
+          <option key={address} value={address}>
+            {foreign(name)}
+          </option>
+        ))}
+      </datalist>
     </Card>
   );
 }

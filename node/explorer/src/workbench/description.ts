@@ -44,11 +44,14 @@ const FIRST_RESERVED = 0xffff_ff00;
 /** The ledger's own method on every object, which runs a failed reply again. */
 export const RETRY = 0xffff_ff20;
 
-export const isCallable = ({ id, kind }: Method) => id !== UPGRADE && id < FIRST_RESERVED && (kind === "getter" || kind === "mutator");
+export const isCallable = ({ id, kind }: Method) =>
+  id !== UPGRADE && id < FIRST_RESERVED && (kind === "getter" || kind === "mutator");
 
-export const methodOf = ({ methods }: Description, id: number) => methods.find((method) => method.id === id);
+export const methodOf = ({ methods }: Description, id: number) =>
+  methods.find((method) => method.id === id);
 
-export const methodName = (description: Description, id: number) => methodOf(description, id)?.name ?? (id === RETRY ? "retry" : `method ${id}`);
+export const methodName = (description: Description, id: number) =>
+  methodOf(description, id)?.name ?? (id === RETRY ? "retry" : `method ${id}`);
 
 export type Scalar = Extract<Type, string> | { bytes: number };
 
@@ -82,12 +85,20 @@ function compoundShape(type: Exclude<Type, Scalar>): Shape {
   if ("array" in type) return { is: "list", of: type.array, length: type.len };
   if ("set" in type) return { is: "list", of: type.set, distinct: "items" };
   if ("map" in type) return { is: "list", of: { tuple: [type.key, type.map] }, distinct: "keys" };
-  if ("tuple" in type) return { is: "struct", fields: type.tuple.map((part, place) => ({ name: `${place}`, type: part })) };
+  if ("tuple" in type)
+    return {
+      is: "struct",
+      fields: type.tuple.map((part, place) => ({ name: `${place}`, type: part })),
+    };
   if ("record" in type) return { is: "struct", fields: type.fields };
-  return { is: "enum", variants: type.cases.map((one) => (typeof one === "string" ? { name: one, fields: [] } : one)) };
+  return {
+    is: "enum",
+    variants: type.cases.map((one) => (typeof one === "string" ? { name: one, fields: [] } : one)),
+  };
 }
 
-export const areUnnamed = (fields: Named[]) => fields.every(({ name }, place) => name === `${place}`);
+export const areUnnamed = (fields: Named[]) =>
+  fields.every(({ name }, place) => name === `${place}`);
 
 export const structOf = (fields: Named[]): Type => ({ record: "", fields });
 
@@ -95,20 +106,31 @@ export const structOf = (fields: Named[]): Type => ({ record: "", fields });
 export const isNewtype = ({ fields }: Variant) => fields.length === 1 && areUnnamed(fields);
 
 /** The type of what follows a variant's name in JSON. */
-export const payloadOf = (variant: Variant): Type => (isNewtype(variant) ? variant.fields[0]!.type : structOf(variant.fields));
+export const payloadOf = (variant: Variant): Type =>
+  isNewtype(variant) ? variant.fields[0]!.type : structOf(variant.fields);
 
 /** The fields of a struct with named fields. */
-export const fieldsOf = (type: Type): Named[] | undefined => (typeof type === "object" && "record" in type ? type.fields : undefined);
+export const fieldsOf = (type: Type): Named[] | undefined =>
+  typeof type === "object" && "record" in type ? type.fields : undefined;
 
 export const isNumber = (type: Type) => typeof type === "string" && /^[iuf]\d+$/.test(type);
 
-const signature = (type: Type) => fieldsOf(type)?.map((field) => `${field.name}: ${typeName(field.type)}`).join(", ") ?? "";
+const signature = (type: Type) =>
+  fieldsOf(type)
+    ?.map((field) => `${field.name}: ${typeName(field.type)}`)
+    .join(", ") ?? "";
 
-export const isPageRange = (type: Type) => signature(type) === "after: Option<Bytes>, until: Option<Bytes>, limit: u32";
+export const isPageRange = (type: Type) =>
+  signature(type) === "after: Option<Bytes>, until: Option<Bytes>, limit: u32";
 
 export const isPage = (type: Type) => /^items: Vec<.*>, next: Option<Bytes>$/.test(signature(type));
 
-const RUST_NAMES: Record<string, string> = { unit: "()", string: "String", bytes: "Bytes", address: "Address" };
+const RUST_NAMES: Record<string, string> = {
+  unit: "()",
+  string: "String",
+  bytes: "Bytes",
+  address: "Address",
+};
 
 /** A type as the program's author has written it. */
 export function typeName(type: Type): string {
@@ -121,7 +143,10 @@ export function typeName(type: Type): string {
   if ("map" in type) return `BTreeMap<${typeName(type.key)}, ${typeName(type.map)}>`;
   if ("tuple" in type) return `(${type.tuple.map(typeName).join(", ")})`;
   // The name of a generic type has its arguments in the description's spelling.
-  return ("record" in type ? type.record : type.choice).replace(/\b(unit|string|bytes|address)\b/g, (name) => RUST_NAMES[name]!);
+  return ("record" in type ? type.record : type.choice).replace(
+    /\b(unit|string|bytes|address)\b/g,
+    (name) => RUST_NAMES[name]!,
+  );
 }
 
 export function fieldTypeName({ kind, type, key, key_fields }: StateField): string {

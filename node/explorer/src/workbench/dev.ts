@@ -16,14 +16,22 @@ export interface DevStatus {
   build: { state: "ok" | "building" | "failed"; message?: string };
 }
 
-export const devStatus = async (): Promise<DevStatus> => (await fetch("./object.json", { cache: "no-store" })).json();
+export const devStatus = async (): Promise<DevStatus> =>
+  (await fetch("./object.json", { cache: "no-store" })).json();
 
 /** The owner's key stays in the server, which signs only logins and calls of this object. */
 export const devSigner = (publicKey: string): Signer => ({
   publicKey: hexToBytes(publicKey),
   async sign(_, signed) {
-    const body = JSON.stringify({ domain: signed!.domain.split(" ").at(-1), record: bytesToHex(signed!.record) });
-    const response = await fetch("./object/sign", { method: "POST", headers: { "content-type": "application/json" }, body });
+    const body = JSON.stringify({
+      domain: signed!.domain.split(" ").at(-1),
+      record: bytesToHex(signed!.record),
+    });
+    const response = await fetch("./object/sign", {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body,
+    });
     const { signature, message } = await response.json();
     if (!response.ok) throw new SmtError("signer_failed", message);
     return hexToBytes(signature);
@@ -32,6 +40,7 @@ export const devSigner = (publicKey: string): Signer => ({
 
 /** `object.html#ADDRESS` opens an object's workbench, and so does the page of `object dev`. */
 export function routeToObject() {
-  const address = /^#(smt\w+)$/i.exec(location.hash)?.[1] ?? (location.hash === "" ? developed : undefined);
+  const address =
+    /^#(smt\w+)$/i.exec(location.hash)?.[1] ?? (location.hash === "" ? developed : undefined);
   if (address) history.replaceState(null, "", `#/object/${address}`);
 }

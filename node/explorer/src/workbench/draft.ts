@@ -1,7 +1,18 @@
 // Turns what was typed into arguments. A value is sent exactly as it was typed, or it is refused.
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { encode, formOf, type Plain } from "../../../../sdk/typescript/src/index.js";
-import { areUnnamed, isNewtype, isNumber, type Named, payloadOf, type Scalar, shapeOf, type ShapeOf, type Type, type Variant } from "./description.js";
+import {
+  areUnnamed,
+  isNewtype,
+  isNumber,
+  type Named,
+  payloadOf,
+  type Scalar,
+  shapeOf,
+  type ShapeOf,
+  type Type,
+  type Variant,
+} from "./description.js";
 
 /**
  * A value in the JSON form of docs/reference/data-types.md, not checked yet. Numbers are texts, so that none is rounded on its way.
@@ -34,23 +45,33 @@ export function blank(type: Type): Draft {
       return null;
     case "list":
       if (inputCount(type) > INPUTS_MAX) return "[]";
-      if (isNumber(shape.of)) return `[${Array(shape.length ?? 0).fill(0).join(", ")}]`;
+      if (isNumber(shape.of))
+        return `[${Array(shape.length ?? 0)
+          .fill(0)
+          .join(", ")}]`;
       return Array.from({ length: shape.length ?? 0 }, () => blank(shape.of));
     case "struct":
-      return structDraft(shape.fields, shape.fields.map((field) => blank(field.type)));
+      return structDraft(
+        shape.fields,
+        shape.fields.map((field) => blank(field.type)),
+      );
     case "enum":
       return shape.variants[0] ? blankVariant(shape.variants[0]) : "";
   }
 }
 
-export const blankVariant = (variant: Variant): Draft => (variant.fields.length === 0 ? variant.name : { [variant.name]: blank(payloadOf(variant)) });
+export const blankVariant = (variant: Variant): Draft =>
+  variant.fields.length === 0 ? variant.name : { [variant.name]: blank(payloadOf(variant)) };
 
 export const structDraft = (fields: Named[], parts: Draft[]): Draft =>
-  areUnnamed(fields) ? parts : Object.fromEntries(fields.map(({ name }, place) => [name, parts[place]!]));
+  areUnnamed(fields)
+    ? parts
+    : Object.fromEntries(fields.map(({ name }, place) => [name, parts[place]!]));
 
 function inputCount(type: Type): number {
   const shape = shapeOf(type);
-  const sum = (fields: Named[]) => fields.reduce((count, field) => count + inputCount(field.type), 1);
+  const sum = (fields: Named[]) =>
+    fields.reduce((count, field) => count + inputCount(field.type), 1);
   if (shape.is === "list" && shape.length) return shape.length * inputCount(shape.of);
   if (shape.is === "enum") return sum(shape.variants[0]?.fields ?? []);
   return shape.is === "struct" ? sum(shape.fields) : 1;
@@ -85,7 +106,8 @@ function within(name: string, read: () => Plain): Plain {
   }
 }
 
-const isObject = (draft: Draft): draft is Record<string, Draft> => typeof draft === "object" && draft !== null && !Array.isArray(draft);
+const isObject = (draft: Draft): draft is Record<string, Draft> =>
+  typeof draft === "object" && draft !== null && !Array.isArray(draft);
 
 /** Unlike `JSON.parse`, it keeps all digits of a number, and does not drop the first of two equal keys. */
 function parseJson(text: string): Draft {
@@ -109,22 +131,29 @@ function parseJson(text: string): Draft {
 function list({ of, length, distinct }: ShapeOf<"list">, draft: Draft, prefix: string): Plain {
   const drafts = distinct === "keys" && isObject(draft) ? Object.entries(draft) : draft;
   if (!Array.isArray(drafts)) refuse("enter a list in square brackets");
-  if (length !== undefined && drafts.length !== length) refuse(`enter ${length} items, not ${drafts.length}`);
+  if (length !== undefined && drafts.length !== length)
+    refuse(`enter ${length} items, not ${drafts.length}`);
   const items = drafts.map((item, place) => within(`${place}`, () => parse(of, item, prefix)));
-  const identity = (item: Plain) => bytesToHex(encode(distinct === "keys" ? (item as Plain[])[0]! : item));
-  if (distinct && new Set(items.map(identity)).size < items.length) refuse(`two ${distinct} are equal`);
+  const identity = (item: Plain) =>
+    bytesToHex(encode(distinct === "keys" ? (item as Plain[])[0]! : item));
+  if (distinct && new Set(items.map(identity)).size < items.length)
+    refuse(`two ${distinct} are equal`);
   return items;
 }
 
 function struct(fields: Named[], draft: Draft, prefix: string): Plain {
   if (areUnnamed(fields)) {
-    if (!Array.isArray(draft) || draft.length !== fields.length) refuse(`enter a list of ${fields.length} items`);
+    if (!Array.isArray(draft) || draft.length !== fields.length)
+      refuse(`enter a list of ${fields.length} items`);
   } else if (!isObject(draft)) {
     refuse("enter the fields in curly brackets");
   }
   const given = new Map(Object.entries(draft));
-  for (const name of given.keys()) if (!fields.some((field) => field.name === name)) refuse(`there is no field ${name}`);
-  return fields.map(({ name, type }) => within(name, () => parse(type, given.get(name) ?? null, prefix)));
+  for (const name of given.keys())
+    if (!fields.some((field) => field.name === name)) refuse(`there is no field ${name}`);
+  return fields.map(({ name, type }) =>
+    within(name, () => parse(type, given.get(name) ?? null, prefix)),
+  );
 }
 
 /** The name of a variant, and what follows it. */
@@ -136,8 +165,10 @@ export function variantParts(draft: Draft): [Draft, Draft] {
 function variant(variants: Variant[], draft: Draft, prefix: string): Plain {
   const [name, payload] = variantParts(draft);
   const place = variants.findIndex((one) => one.name === name);
-  const chosen = variants[place] ?? refuse(`choose one of ${variants.map((one) => one.name).join(", ")}`);
-  if (chosen.fields.length === 0) return payload === null ? place : refuse(`${chosen.name} has no fields`);
+  const chosen =
+    variants[place] ?? refuse(`choose one of ${variants.map((one) => one.name).join(", ")}`);
+  if (chosen.fields.length === 0)
+    return payload === null ? place : refuse(`${chosen.name} has no fields`);
   const value = within(chosen.name, () => parse(payloadOf(chosen), payload, prefix));
   return isNewtype(chosen) ? [place, value] : [place, ...(value as Plain[])];
 }
@@ -164,7 +195,8 @@ function scalarValue(type: Scalar, draft: Draft): unknown {
 
 function bytes(draft: Draft): unknown {
   if (Array.isArray(draft)) return draft.map((byte) => scalarValue("u8", byte));
-  const digits = typeof draft === "string" ? /^(?:0x)?((?:[0-9a-f]{2})*)$/i.exec(draft.trim()) : null;
+  const digits =
+    typeof draft === "string" ? /^(?:0x)?((?:[0-9a-f]{2})*)$/i.exec(draft.trim()) : null;
   return digits?.[1] ?? refuse("enter two hex digits for each byte");
 }
 
@@ -172,16 +204,21 @@ function integer(type: string, text: string): number | bigint {
   const bits = BigInt(type.slice(1));
   const min = type.startsWith("i") ? -(1n << (bits - 1n)) : 0n;
   const max = min + (1n << bits) - 1n;
-  if (!/^-?\d+$/.test(text) || BigInt(text) < min || BigInt(text) > max) refuse(`enter a whole number from ${min} to ${max}`);
+  if (!/^-?\d+$/.test(text) || BigInt(text) < min || BigInt(text) > max)
+    refuse(`enter a whole number from ${min} to ${max}`);
   return bits > 32n ? BigInt(text) : Number(BigInt(text));
 }
 
 /** A fraction becomes the nearest float, as in Rust. A whole number has to fit exactly. */
 function float(type: "f32" | "f64", text: string): number {
   if (/^(NaN|-?Infinity)$/.test(text)) return Number(text);
-  const digits = /^-?(\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i.exec(text)?.[1] ?? refuse("enter a number such as 1.5 or 2e-3");
+  const digits =
+    /^-?(\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i.exec(text)?.[1] ??
+    refuse("enter a number such as 1.5 or 2e-3");
   const value = type === "f32" ? Math.fround(Number(text)) : Number(text);
-  if (!Number.isFinite(value) || (value === 0 && /[1-9]/.test(digits))) refuse(`this is outside the range of ${type}`);
-  if (/^-?\d+$/.test(text) && BigInt(text) !== BigInt(value)) refuse(`${type} would round this to ${BigInt(value)}`);
+  if (!Number.isFinite(value) || (value === 0 && /[1-9]/.test(digits)))
+    refuse(`this is outside the range of ${type}`);
+  if (/^-?\d+$/.test(text) && BigInt(text) !== BigInt(value))
+    refuse(`${type} would round this to ${BigInt(value)}`);
   return value;
 }

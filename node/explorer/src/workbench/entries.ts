@@ -7,7 +7,10 @@ import { type Typed, typed } from "./notation.js";
 
 /** The first bytes, after a field's name, of an index's entries and of the values of users who are present. */
 const [INDEX, PRESENT] = [0xff, 0x76];
-const COUNTERS = structOf([{ name: "len", type: "u32" }, { name: "highest_auto_key", type: "u64" }]);
+const COUNTERS = structOf([
+  { name: "len", type: "u32" },
+  { name: "highest_auto_key", type: "u64" },
+]);
 
 /** A field with an entry for each row. Keys of entries are in hex. */
 export interface Collection {
@@ -41,7 +44,14 @@ function raw(bytes: Uint8Array): Typed {
 }
 
 /** All entries of an object that declares no fields, such as the built-in table. */
-export const UNDECLARED: Collection = { prefix: "", keyName: "key", keyType: "string", readKey: raw, writeKey: (key) => utf8ToBytes(key as string), readRow: raw };
+export const UNDECLARED: Collection = {
+  prefix: "",
+  keyName: "key",
+  keyType: "string",
+  readKey: raw,
+  writeKey: (key) => utf8ToBytes(key as string),
+  readRow: raw,
+};
 
 export function collectionOf(field: StateField): Collection {
   const head = headKey(field);
@@ -52,8 +62,14 @@ export function collectionOf(field: StateField): Collection {
     readKey: (rest: Uint8Array) => typed(keyType, rest, read),
     readRow: (bytes: Uint8Array) => typed(field.type, bytes),
   });
-  if (field.kind === "list") return { ...keyed("index", "u32", decode), prefix: head, isAppended: true, writeKey: encode };
-  if (field.kind === "presence") return { ...keyed("user", "address", (user) => user), prefix: head + PRESENT.toString(16), writeKey: (user) => user as Uint8Array };
+  if (field.kind === "list")
+    return { ...keyed("index", "u32", decode), prefix: head, isAppended: true, writeKey: encode };
+  if (field.kind === "presence")
+    return {
+      ...keyed("user", "address", (user) => user),
+      prefix: head + PRESENT.toString(16),
+      writeKey: (user) => user as Uint8Array,
+    };
   const [keyType, keyFields] = [field.key ?? "bytes", field.key_fields ?? []];
   return {
     ...keyed(keyFields.join(", ") || "key", keyType, decodeKey),
@@ -74,7 +90,8 @@ export interface Entry {
 /** A collection's rows, each once. An entry of an index has a valid proof too, so it must not pass for a row. */
 export function rowsAmong(entries: Entry[], { prefix, end }: Collection): Entry[] {
   const distinct = new Map(entries.map(({ key, value }) => [key.toLowerCase(), value]));
-  const isRow = ({ key }: Entry) => key.startsWith(prefix) && key !== prefix && (end === undefined || key < end);
+  const isRow = ({ key }: Entry) =>
+    key.startsWith(prefix) && key !== prefix && (end === undefined || key < end);
   return Array.from(distinct, ([key, value]) => ({ key, value })).filter(isRow);
 }
 
@@ -96,14 +113,23 @@ export function placeOf(key: Uint8Array, { state }: Description): Place {
   const [name, rest] = splitName(key);
   const field = state.find((field) => field.name === name);
   if (!field) return { name: "", key: raw(key), read: raw };
-  const as = (type?: Type, read = decode) => (bytes: Uint8Array) => typed(type, bytes, read);
+  const as =
+    (type?: Type, read = decode) =>
+    (bytes: Uint8Array) =>
+      typed(type, bytes, read);
   if (isSingle(field)) return { name, read: as(field.type) };
-  if (rest.length === 0) return field.key ? { name, read: as(COUNTERS) } : { name: `${name}.len()`, read: as("u32") };
-  if (field.kind === "presence" && rest[0] !== PRESENT) return { name: `${name} (sessions)`, read: as() };
+  if (rest.length === 0)
+    return field.key ? { name, read: as(COUNTERS) } : { name: `${name}.len()`, read: as("u32") };
+  if (field.kind === "presence" && rest[0] !== PRESENT)
+    return { name: `${name} (sessions)`, read: as() };
   if (rest[0] === INDEX) {
     const [indexName, indexed] = splitName(rest.subarray(1));
     const index = field.indexes?.find((index) => index.name === indexName);
-    return { name: `${name}.${indexName}`, key: typed(index?.key, indexed, decodeKey), read: as(field.key, decodeKey) };
+    return {
+      name: `${name}.${indexName}`,
+      key: typed(index?.key, indexed, decodeKey),
+      read: as(field.key, decodeKey),
+    };
   }
   const { prefix, readKey, readRow } = collectionOf(field);
   return { name, key: readKey(key.subarray(prefix.length / 2)), read: readRow };

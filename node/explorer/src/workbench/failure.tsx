@@ -3,5 +3,7 @@ import { Foreign } from "../ui.js";
 
 /** Why a call has failed, with the word that a client would act on. */
 export const Failure = ({ of: { kind, message } }: { of: SmtError }) => (
-  <span class="trouble"><Foreign text={message.startsWith(`${kind}:`) ? message : `${kind}: ${message}`} /></span>
+  <span class="trouble">
+    <Foreign text={message.startsWith(`${kind}:`) ? message : `${kind}: ${message}`} />
+  </span>
 );

@@ -35,8 +35,21 @@ function unitOf(amount: string, currency?: Currency): string {
 }
 
 /** Asks for typed values, with an input for each part or as JSON. */
-export function Form({ name, fields, money, action, isPrimary, busy, submit, preview, children }: FormProps) {
-  const { prefix, network: { currency } } = useBench();
+export function Form({
+  name,
+  fields,
+  money,
+  action,
+  isPrimary,
+  busy,
+  submit,
+  preview,
+  children,
+}: FormProps) {
+  const {
+    prefix,
+    network: { currency },
+  } = useBench();
   const [draft, setDraft] = useState<Draft>(() => blank(structOf(fields)));
   const [json, setJson] = useState<string>();
   const [amount, setAmount] = useState("");
@@ -46,7 +59,10 @@ export function Form({ name, fields, money, action, isPrimary, busy, submit, pre
     event.preventDefault();
     if (busy) return;
     try {
-      use(parse(structOf(fields), json ?? draft, prefix) as Plain[], money === "required" || (money && amount.trim()) ? parseMoney(amount, currency) : 0n);
+      use(
+        parse(structOf(fields), json ?? draft, prefix) as Plain[],
+        money === "required" || (money && amount.trim()) ? parseMoney(amount, currency) : 0n,
+      );
       setMistake(undefined);
     } catch (error) {
       if (!(error instanceof Mistake || error instanceof RangeError)) throw error;
@@ -55,24 +71,66 @@ export function Form({ name, fields, money, action, isPrimary, busy, submit, pre
   };
   return (
     <form id={`call-${name}`} class="inputs" onSubmit={handle(submit)}>
-      {json === undefined
-        ? <Fields id={id} fields={fields} draft={draft} change={setDraft} wrong={mistake instanceof Mistake ? [id, ...mistake.path].join("-") : undefined} />
-        : <Field label="Arguments" hint="JSON"><textarea id={id} rows={6} spellcheck={false} value={json} onInput={(event) => setJson(event.currentTarget.value)} /></Field>}
+      {json === undefined ? (
+        <Fields
+          id={id}
+          fields={fields}
+          draft={draft}
+          change={setDraft}
+          wrong={mistake instanceof Mistake ? [id, ...mistake.path].join("-") : undefined}
+        />
+      ) : (
+        <Field label="Arguments" hint="JSON">
+          <textarea
+            id={id}
+            rows={6}
+            spellcheck={false}
+            value={json}
+            onInput={(event) => setJson(event.currentTarget.value)}
+          />
+        </Field>
+      )}
       {money && (
         <Field label="Money to send" hint={unitOf(amount, currency)}>
-          <input id={`${id}--pay`} inputMode="decimal" autocomplete="off" aria-invalid={mistake instanceof RangeError} value={amount} onInput={(event) => setAmount(event.currentTarget.value)} />
+          <input
+            id={`${id}--pay`}
+            inputMode="decimal"
+            autocomplete="off"
+            aria-invalid={mistake instanceof RangeError}
+            value={amount}
+            onInput={(event) => setAmount(event.currentTarget.value)}
+          />
         </Field>
       )}
       <div class="row submit">
-        <button type="submit" class={isPrimary ? "primary" : undefined} aria-disabled={busy}>{action}</button>
-        {preview && <button type="button" aria-disabled={busy} onClick={handle(preview)}>Preview</button>}
+        <button type="submit" class={isPrimary ? "primary" : undefined} aria-disabled={busy}>
+          {action}
+        </button>
+        {preview && (
+          <button type="button" aria-disabled={busy} onClick={handle(preview)}>
+            Preview
+          </button>
+        )}
         {fields.some(({ type }) => shapeOf(type).is !== "scalar") && (
           <label class="check quiet">
-            <input type="checkbox" checked={json !== undefined} onChange={(event) => setJson(event.currentTarget.checked ? JSON.stringify(draft, null, 2) : undefined)} />JSON
+            <input
+              type="checkbox"
+              checked={json !== undefined}
+              onChange={(event) =>
+                setJson(event.currentTarget.checked ? JSON.stringify(draft, null, 2) : undefined)
+              }
+            />
+            JSON
           </label>
         )}
       </div>
-      {mistake ? <output id={`answer-${name}`} class="answer trouble">{foreign(mistake.message)}</output> : children}
+      {mistake ? (
+        <output id={`answer-${name}`} class="answer trouble">
+          {foreign(mistake.message)}
+        </output>
+      ) : (
+        children
+      )}
     </form>
   );
 }

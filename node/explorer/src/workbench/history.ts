@@ -8,7 +8,10 @@ export const PER_PAGE = 10;
 const LIMITS = [PER_PAGE + 1, 100, 100, 100, 100, 100];
 
 /** `smt_getOperations`. `next` is 0 if nothing older is kept. */
-export type Fetch = (before: bigint, limit: number) => Promise<{ operations: Operation[]; next: bigint }>;
+export type Fetch = (
+  before: bigint,
+  limit: number,
+) => Promise<{ operations: Operation[]; next: bigint }>;
 
 export interface Found {
   matches: Operation[];
@@ -19,7 +22,12 @@ export interface Found {
 }
 
 /** A page of matches, without gaps. It does not look again at what an `earlier` search with the same arguments has covered. */
-export async function search(fetch: Fetch, isMatch: (operation: Operation) => boolean, before: bigint, earlier?: Found): Promise<Found> {
+export async function search(
+  fetch: Fetch,
+  isMatch: (operation: Operation) => boolean,
+  before: bigint,
+  earlier?: Found,
+): Promise<Found> {
   const found: Found = { matches: [], next: before };
   for (const limit of LIMITS) {
     const { operations, next } = await fetch(found.next!, limit);
@@ -30,7 +38,11 @@ export async function search(fetch: Fetch, isMatch: (operation: Operation) => bo
     if (earlier && unseen.length < operations.length) {
       // A replica that is behind has nothing to add.
       if (found.newest! <= earlier.newest!) return earlier;
-      return firstPage({ ...found, matches: [...found.matches, ...earlier.matches], next: earlier.next });
+      return firstPage({
+        ...found,
+        matches: [...found.matches, ...earlier.matches],
+        next: earlier.next,
+      });
     }
     if (found.next === undefined || found.matches.length > PER_PAGE) break;
   }
@@ -39,5 +51,7 @@ export async function search(fetch: Fetch, isMatch: (operation: Operation) => bo
 
 function firstPage(found: Found): Found {
   const matches = found.matches.slice(0, PER_PAGE);
-  return matches.length < found.matches.length ? { ...found, matches, next: matches.at(-1)!.ordinal } : found;
+  return matches.length < found.matches.length
+    ? { ...found, matches, next: matches.at(-1)!.ordinal }
+    : found;
 }

@@ -1,5 +1,11 @@
 import { useState } from "preact/hooks";
-import { type Plain, Presence, type PresenceSession, SharedObject, type SmtError } from "../../../../sdk/typescript/src/index.js";
+import {
+  type Plain,
+  Presence,
+  type PresenceSession,
+  SharedObject,
+  type SmtError,
+} from "../../../../sdk/typescript/src/index.js";
 import { Badge, Card, Foreign, foreign, useAction } from "../ui.js";
 import { announceChange, requirePinForKeyFile, useBench } from "./bench.js";
 import { Form } from "./form.js";
@@ -31,12 +37,36 @@ export function Join() {
     await session?.leave();
     announceChange(bench);
   };
-  const actions = session && <><Badge tone="info">joined</Badge><button type="button" class="small" onClick={() => run(leave)}>Leave</button></>;
-  const note = <>Keeps the caller in <code><Foreign text={field.name} /></code> until you leave or close this tab.</>;
+  const actions = session && (
+    <>
+      <Badge tone="info">joined</Badge>
+      <button type="button" class="small" onClick={() => run(leave)}>
+        Leave
+      </button>
+    </>
+  );
+  const note = (
+    <>
+      Keeps the caller in{" "}
+      <code>
+        <Foreign text={field.name} />
+      </code>{" "}
+      until you leave or close this tab.
+    </>
+  );
   return (
     <Card id="presence" title="Presence" actions={actions} note={note}>
-      <Form key={JSON.stringify(field)} name="be-present" fields={[{ name: "value", type: field.type }]} action={session ? "Update" : "Join"} busy={busy} submit={([value]) => run(() => join(value!))}>
-        <output class="answer trouble">{error ?? (session && renewalError && foreign(renewalError.message))}</output>
+      <Form
+        key={JSON.stringify(field)}
+        name="be-present"
+        fields={[{ name: "value", type: field.type }]}
+        action={session ? "Update" : "Join"}
+        busy={busy}
+        submit={([value]) => run(() => join(value!))}
+      >
+        <output class="answer trouble">
+          {error ?? (session && renewalError && foreign(renewalError.message))}
+        </output>
       </Form>
     </Card>
   );

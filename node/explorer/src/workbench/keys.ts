@@ -18,12 +18,16 @@ export function decodeKey(bytes: Uint8Array): Plain {
     at++;
     return items;
   }
-  const string = () => Uint8Array.from(untilZero(() => (bytes[at] === 1 ? take(2)[1]! - 1 : byte())));
+  const string = () =>
+    Uint8Array.from(untilZero(() => (bytes[at] === 1 ? take(2)[1]! - 1 : byte())));
   function integer(first: number): Plain {
     if (first < 0x64 || first > 0x9b) throw new Error("this is no key");
     const mask = first < 0x80 ? 0xff : 0;
     const short = (first ^ mask) & 31;
-    const magnitude = short < 24 ? BigInt(short) : take(1 << (short & 3)).reduce((sum, digit) => (sum << 8n) | BigInt(digit ^ mask), 0n);
+    const magnitude =
+      short < 24
+        ? BigInt(short)
+        : take(1 << (short & 3)).reduce((sum, digit) => (sum << 8n) | BigInt(digit ^ mask), 0n);
     const number = mask ? ~magnitude : magnitude;
     return Number.isSafeInteger(Number(number)) ? Number(number) : number;
   }
@@ -45,7 +49,8 @@ export function decodeKey(bytes: Uint8Array): Plain {
 /** The bytes of a key. `plain` must have this type. */
 export function encodeKey(type: Type, plain: Plain): number[] {
   const shape = shapeOf(type);
-  const all = (fields: Named[], parts: Plain[]) => fields.flatMap((field, place) => encodeKey(field.type, parts[place]!));
+  const all = (fields: Named[], parts: Plain[]) =>
+    fields.flatMap((field, place) => encodeKey(field.type, parts[place]!));
   switch (shape.is) {
     case "scalar":
       return encodeScalar(shape.type, plain);
@@ -63,13 +68,15 @@ export function encodeKey(type: Type, plain: Plain): number[] {
 }
 
 function encodeScalar(type: Scalar, plain: Plain): number[] {
-  const escaped = (bytes: Uint8Array) => [...bytes].flatMap((byte) => (byte < 2 ? [1, byte + 1] : [byte]));
+  const escaped = (bytes: Uint8Array) =>
+    [...bytes].flatMap((byte) => (byte < 2 ? [1, byte + 1] : [byte]));
   if (plain === null) return [1];
   if (typeof plain === "boolean") return [plain ? 3 : 2];
   if (typeof plain === "string") return [5, ...escaped(utf8ToBytes(plain)), 0];
   if (plain instanceof Uint8Array) {
     if (type === "bytes") return [4, ...escaped(plain), 0];
-    if (type === "u128" || type === "i128") return [type === "i128" && plain[0]! >= 0x80 ? 0x63 : 0x9c, ...plain];
+    if (type === "u128" || type === "i128")
+      return [type === "i128" && plain[0]! >= 0x80 ? 0x63 : 0x9c, ...plain];
     return [6, plain.length, ...plain];
   }
   const [first, ...digits] = encode(plain);

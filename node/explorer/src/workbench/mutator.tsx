@@ -29,12 +29,18 @@ interface Outcome {
   estimate?: bigint;
 }
 
-const UNPROVEN = "nothing was signed, because the node has not proven this object's methods. Just after an upgrade, try again in a few seconds. Otherwise check this computer's clock";
+const UNPROVEN =
+  "nothing was signed, because the node has not proven this object's methods. Just after an upgrade, try again in a few seconds. Otherwise check this computer's clock";
 
 function Cost({ ordinal, ms }: { ordinal: string; ms: number }) {
   const { address } = useBench();
   const { reply } = useReplay(ordinal);
-  return <small class="cost quiet"><Duration ms={ms} /> · {reply && `${grouped(reply.fuel)} fuel · `}<a href={href("object", address, ordinal)}>What it has changed</a></small>;
+  return (
+    <small class="cost quiet">
+      <Duration ms={ms} /> · {reply && `${grouped(reply.fuel)} fuel · `}
+      <a href={href("object", address, ordinal)}>What it has changed</a>
+    </small>
+  );
 }
 
 /** `isProven`: whether a signed state confirms the description. Otherwise a node could show `withdraw` under the name `like`. */
@@ -48,7 +54,11 @@ export function Mutator({ method, isProven }: { method: Method; isProven: boolea
     if (isUsersOwn && !isProven) throw new SmtError("unproven", UNPROVEN);
     const call = unsigned(address, method.id, values);
     if (amount > 0n) {
-      if (call.arguments.length > SENT_BYTES_MAX) throw new SmtError("invalid_value", `a call with money takes at most ${SENT_BYTES_MAX} bytes of arguments`);
+      if (call.arguments.length > SENT_BYTES_MAX)
+        throw new SmtError(
+          "invalid_value",
+          `a call with money takes at most ${SENT_BYTES_MAX} bytes of arguments`,
+        );
       const paid = await pay(bench, amount, callMemo(method.id, call.arguments));
       return { answer: paid.answer, paid };
     }
@@ -58,14 +68,24 @@ export function Mutator({ method, isProven }: { method: Method; isProven: boolea
   const submit = async (values: Plain[], amount: bigint) => {
     const start = performance.now();
     setLast({ busy: true });
-    const outcome = await send(values, amount).catch((error) => ({ error: asError(error), ordinal: asError(error).details.ordinal }));
+    const outcome = await send(values, amount).catch((error) => ({
+      error: asError(error),
+      ordinal: asError(error).details.ordinal,
+    }));
     setLast({ ...outcome, ms: performance.now() - start, hasMoney: amount > 0n });
     announceChange(bench);
   };
   const simulate = async (values: Plain[], amount: bigint): Promise<Outcome> => {
     if (amount > 0n) throw new SmtError("invalid_value", "a call with money cannot be previewed");
-    const params = { object: bench.address, method: method.id, arguments: bytesToHex(unsigned(bench.address, method.id, values).arguments) };
-    const reply = await bench.connection.call("smt_simulate", params, { signer: bench.caller.signer, needsLogin: true });
+    const params = {
+      object: bench.address,
+      method: method.id,
+      arguments: bytesToHex(unsigned(bench.address, method.id, values).arguments),
+    };
+    const reply = await bench.connection.call("smt_simulate", params, {
+      signer: bench.caller.signer,
+      needsLogin: true,
+    });
     return { ...readOutcome(reply), estimate: readCost(reply).gas };
   };
   const preview = async (values: Plain[], amount: bigint) => {
@@ -75,16 +95,50 @@ export function Mutator({ method, isProven }: { method: Method; isProven: boolea
   const mayPreview = bench.network.prices && !bench.network.isClosed;
   const mayPay = method.payable && !hasValue(bench.network);
   return (
-    <Form name={method.name} fields={method.arguments} money={mayPay ? "optional" : undefined} action="Call" isPrimary busy={last.busy} submit={submit} preview={mayPreview ? preview : undefined}>
+    <Form
+      name={method.name}
+      fields={method.arguments}
+      money={mayPay ? "optional" : undefined}
+      action="Call"
+      isPrimary
+      busy={last.busy}
+      submit={submit}
+      preview={mayPreview ? preview : undefined}
+    >
       <output id={`answer-${method.name}`} class="answer">
         {last.busy && "…"}
-        {last.estimate !== undefined && <div class="quiet">Preview: nothing has run. The call would {last.error ? "fail" : "answer"}:</div>}
-        {last.error && (last.hasMoney ? <PaymentFailure of={last.error} /> : <><Failure of={last.error} /><GasAdvice of={last.error} /></>)}
-        {last.answer && <Answer label={foreign(method.name)} of={typed(method.returns, last.answer)} />}
+        {last.estimate !== undefined && (
+          <div class="quiet">
+            Preview: nothing has run. The call would {last.error ? "fail" : "answer"}:
+          </div>
+        )}
+        {last.error &&
+          (last.hasMoney ? (
+            <PaymentFailure of={last.error} />
+          ) : (
+            <>
+              <Failure of={last.error} />
+              <GasAdvice of={last.error} />
+            </>
+          ))}
+        {last.answer && (
+          <Answer label={foreign(method.name)} of={typed(method.returns, last.answer)} />
+        )}
       </output>
-      {last.estimate !== undefined && <small class="cost quiet">It would cost about <Priced gas={last.estimate} />.</small>}
-      {last.paid && <small class="cost quiet">The object has accepted {last.paid.replayed && "an earlier payment of "}<Money of={last.paid.amount} />: <Id of={last.paid.id} to="payment" /></small>}
-      {method.payable && !mayPay && <small class="quiet">This method takes money, but this page pays no real money.</small>}
+      {last.estimate !== undefined && (
+        <small class="cost quiet">
+          It would cost about <Priced gas={last.estimate} />.
+        </small>
+      )}
+      {last.paid && (
+        <small class="cost quiet">
+          The object has accepted {last.paid.replayed && "an earlier payment of "}
+          <Money of={last.paid.amount} />: <Id of={last.paid.id} to="payment" />
+        </small>
+      )}
+      {method.payable && !mayPay && (
+        <small class="quiet">This method takes money, but this page pays no real money.</small>
+      )}
       {last.ordinal && mayInspect(bench) && <Cost ordinal={last.ordinal} ms={last.ms!} />}
     </Form>
   );

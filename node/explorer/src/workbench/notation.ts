@@ -1,7 +1,14 @@
 // Writes values much as Rust's `Debug` does, in tokens that a view can colour and shorten.
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { decode, formOf, type Plain } from "../../../../sdk/typescript/src/index.js";
-import { areUnnamed, type Named, type Scalar, shapeOf, type ShapeOf, type Type } from "./description.js";
+import {
+  areUnnamed,
+  type Named,
+  type Scalar,
+  shapeOf,
+  type ShapeOf,
+  type Type,
+} from "./description.js";
 import { type Picture, pictureOf } from "./picture.js";
 
 export interface Token {
@@ -21,7 +28,9 @@ export interface Typed {
 export function typed(type: Type | undefined, bytes: Uint8Array, read = decode): Typed {
   try {
     const plain = read(bytes);
-    return type && fits(type, plain, { steps: STEPS_FREE + STEPS_PER_BYTE * bytes.length }) ? { type, plain } : { plain: depthAllows(plain, DEPTH_MAX) ? plain : bytes };
+    return type && fits(type, plain, { steps: STEPS_FREE + STEPS_PER_BYTE * bytes.length })
+      ? { type, plain }
+      : { plain: depthAllows(plain, DEPTH_MAX) ? plain : bytes };
   } catch {
     return { plain: bytes };
   }
@@ -37,10 +46,12 @@ interface Budget {
   steps: number;
 }
 
-const depthAllows = (plain: Plain, depth: number): boolean => !Array.isArray(plain) || (depth > 0 && plain.every((part) => depthAllows(part, depth - 1)));
+const depthAllows = (plain: Plain, depth: number): boolean =>
+  !Array.isArray(plain) || (depth > 0 && plain.every((part) => depthAllows(part, depth - 1)));
 
 /** The number of a variant, followed by its fields. */
-export const variantOf = (plain: Plain) => (Array.isArray(plain) ? plain : [plain]) as [number, ...Plain[]];
+export const variantOf = (plain: Plain) =>
+  (Array.isArray(plain) ? plain : [plain]) as [number, ...Plain[]];
 
 function fits(type: Type, plain: Plain, budget: Budget): boolean {
   if (--budget.steps < 0) return false;
@@ -56,14 +67,20 @@ function fits(type: Type, plain: Plain, budget: Budget): boolean {
       return fieldsFit(shape.fields, plain, budget);
     case "enum": {
       const [place, ...parts] = variantOf(plain);
-      return typeof place === "number" && place in shape.variants && fieldsFit(shape.variants[place]!.fields, parts, budget);
+      return (
+        typeof place === "number" &&
+        place in shape.variants &&
+        fieldsFit(shape.variants[place]!.fields, parts, budget)
+      );
     }
   }
 }
 
 /** A value from before an upgrade lacks the options that were appended. */
 const fieldsFit = (fields: Named[], parts: Plain, budget: Budget) =>
-  Array.isArray(parts) && parts.length <= fields.length && fields.every(({ type }, place) => fits(type, parts[place] ?? null, budget));
+  Array.isArray(parts) &&
+  parts.length <= fields.length &&
+  fields.every(({ type }, place) => fits(type, parts[place] ?? null, budget));
 
 function scalarFits(type: Scalar, plain: Plain): boolean {
   if (type === "unit") return plain === null;
@@ -77,7 +94,10 @@ function scalarFits(type: Scalar, plain: Plain): boolean {
 }
 
 /** One field of a struct. */
-export const partOf = (fields: Named[], struct: Plain, place: number): Typed => ({ type: fields[place]!.type, plain: (struct as Plain[])[place] ?? null });
+export const partOf = (fields: Named[], struct: Plain, place: number): Typed => ({
+  type: fields[place]!.type,
+  plain: (struct as Plain[])[place] ?? null,
+});
 
 export function textOf(value: Typed, prefix: string): string {
   let whole = "";
@@ -94,7 +114,9 @@ export function* tokens({ type, plain }: Typed, prefix: string): Generator<Token
   const shape = type && shapeOf(type);
   switch (shape?.is) {
     case undefined:
-      return yield* Array.isArray(plain) ? enclosed("[", plain, "]", (item) => tokens({ plain: item }, prefix)) : [untyped(plain)];
+      return yield* Array.isArray(plain)
+        ? enclosed("[", plain, "]", (item) => tokens({ plain: item }, prefix))
+        : [untyped(plain)];
     case "scalar":
       return yield scalar(shape.type, plain, prefix);
     case "option":
@@ -112,7 +134,12 @@ export function* tokens({ type, plain }: Typed, prefix: string): Generator<Token
   }
 }
 
-function* enclosed<T>(open: string, items: T[], close: string, write: (item: T, place: number) => Iterable<Token>): Generator<Token> {
+function* enclosed<T>(
+  open: string,
+  items: T[],
+  close: string,
+  write: (item: T, place: number) => Iterable<Token>,
+): Generator<Token> {
   yield sign(open);
   for (const [place, item] of items.entries()) {
     if (place > 0) yield sign(", ");
@@ -122,7 +149,8 @@ function* enclosed<T>(open: string, items: T[], close: string, write: (item: T, 
 }
 
 function list({ of, distinct }: ShapeOf<"list">, items: Plain[], prefix: string): Iterable<Token> {
-  if (distinct !== "keys") return enclosed("[", items, "]", (plain) => tokens({ type: of, plain }, prefix));
+  if (distinct !== "keys")
+    return enclosed("[", items, "]", (plain) => tokens({ type: of, plain }, prefix));
   const { fields } = shapeOf(of) as ShapeOf<"struct">;
   return enclosed("{", items, "}", function* (pair) {
     yield* tokens(partOf(fields, pair, 0), prefix);
@@ -132,7 +160,8 @@ function list({ of, distinct }: ShapeOf<"list">, items: Plain[], prefix: string)
 }
 
 function struct(fields: Named[], parts: Plain, prefix: string): Iterable<Token> {
-  if (areUnnamed(fields)) return enclosed("(", fields, ")", (_, place) => tokens(partOf(fields, parts, place), prefix));
+  if (areUnnamed(fields))
+    return enclosed("(", fields, ")", (_, place) => tokens(partOf(fields, parts, place), prefix));
   return enclosed("{ ", fields, " }", function* ({ name }, place) {
     yield { kind: "name", text: `${name}: ` };
     yield* tokens(partOf(fields, parts, place), prefix);
@@ -149,12 +178,16 @@ function scalar(type: Scalar, plain: Plain, prefix: string): Token {
 /** An `f32` travels as an `f64`, where 0.1 reads as 0.10000000149011612. */
 function shortest(single: number): number {
   const candidates = [6, 7, 8, 9].map((digits) => Number(single.toPrecision(digits)));
-  return Number.isInteger(single) ? single : (candidates.find((short) => Math.fround(short) === single) ?? single);
+  return Number.isInteger(single)
+    ? single
+    : (candidates.find((short) => Math.fround(short) === single) ?? single);
 }
 
 function untyped(plain: Plain): Token {
-  if (plain instanceof Uint8Array) return { kind: "bytes", text: `0x${bytesToHex(plain)}`, picture: pictureOf(plain) };
+  if (plain instanceof Uint8Array)
+    return { kind: "bytes", text: `0x${bytesToHex(plain)}`, picture: pictureOf(plain) };
   if (typeof plain === "string") return { kind: "text", text: JSON.stringify(plain) };
-  if (plain === null || typeof plain === "boolean") return { kind: "word", text: String(plain ?? "None") };
+  if (plain === null || typeof plain === "boolean")
+    return { kind: "word", text: String(plain ?? "None") };
   return { kind: "number", text: String(plain) };
 }

@@ -1,7 +1,21 @@
 import { type Operation, type Sent, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { readOperation } from "../../../../sdk/typescript/src/operation.js";
 import { useAsked } from "../net.js";
-import { Address, Amount, Badge, Card, Facts, Foreign, href, Id, Money, Page, Reported, Time, Trouble } from "../ui.js";
+import {
+  Address,
+  Amount,
+  Badge,
+  Card,
+  Facts,
+  Foreign,
+  href,
+  Id,
+  Money,
+  Page,
+  Reported,
+  Time,
+  Trouble,
+} from "../ui.js";
 import { type Bench, inspect, useBench } from "./bench.js";
 import { answerOf, Events, isBare, Log, nameOf } from "./call.js";
 import { Changes, useReplay } from "./changes.js";
@@ -11,19 +25,40 @@ import { Priced } from "./gas.js";
 import { typed } from "./notation.js";
 import { Answer } from "./value.js";
 
-const CALLERS = { signed: "Caller", payment: "Payment from", message: "Message from", reply: "Reply from", call: "Called by", schedule: "Scheduled by" };
+const CALLERS = {
+  signed: "Caller",
+  payment: "Payment from",
+  message: "Message from",
+  reply: "Reply from",
+  call: "Called by",
+  schedule: "Scheduled by",
+};
 
 /** `id` can also be an ordinal. */
 async function find(bench: Bench, id: string): Promise<Operation> {
-  if (!/^\d{1,20}$/.test(id)) return readOperation(await inspect(bench, "smt_getOperation", { id }));
-  const { operations } = await inspect<{ operations: unknown[] }>(bench, "smt_getOperations", { from: id, limit: 1 });
+  if (!/^\d{1,20}$/.test(id))
+    return readOperation(await inspect(bench, "smt_getOperation", { id }));
+  const { operations } = await inspect<{ operations: unknown[] }>(bench, "smt_getOperations", {
+    from: id,
+    limit: 1,
+  });
   const found = operations.map(readOperation).find(({ ordinal }) => ordinal === BigInt(id));
-  if (!found) throw new SmtError("unknown_operation", `no operation of this object has the ordinal ${id}`);
+  if (!found)
+    throw new SmtError("unknown_operation", `no operation of this object has the ordinal ${id}`);
   return found;
 }
 
 const sentLine = ({ to, amount, method, reply }: Sent) => (
-  <div>{reply ? "a reply" : method === undefined ? "a payment" : "a message"}{amount > 0n && <> with <Money of={amount} /></>} to <Address of={to} /></div>
+  <div>
+    {reply ? "a reply" : method === undefined ? "a payment" : "a message"}
+    {amount > 0n && (
+      <>
+        {" "}
+        with <Money of={amount} />
+      </>
+    )}{" "}
+    to <Address of={to} />
+  </div>
 );
 
 function Details({ of }: { of: Operation }) {
@@ -37,14 +72,30 @@ function Details({ of }: { of: Operation }) {
           of={[
             [CALLERS[of.origin], <Address of={of.caller} />],
             ["Amount", of.amount > 0n && <Money of={of.amount} />],
-            ["Arguments", !isBare(of) && <Answer label="Arguments" of={typed(method && structOf(method.arguments), of.arguments)} />],
+            [
+              "Arguments",
+              !isBare(of) && (
+                <Answer
+                  label="Arguments"
+                  of={typed(method && structOf(method.arguments), of.arguments)}
+                />
+              ),
+            ],
             ["Answer", answer && <Answer label="Answer" of={answer} />],
             ["Error", of.error && <Failure of={of.error} />],
             ["Events", of.events.length > 0 && <Events of={of.events} />],
             ["Log", of.log.length > 0 && <Log lines={of.log} />],
             ["Sent", of.sent.length > 0 && of.sent.map(sentLine)],
             ["Fuel", replay.reply && <Amount of={replay.reply.fuel} />],
-            ["Gas", of.gas ? <><Priced gas={of.gas} />{of.payer && ", paid by the caller"}</> : undefined],
+            [
+              "Gas",
+              of.gas ? (
+                <>
+                  <Priced gas={of.gas} />
+                  {of.payer && ", paid by the caller"}
+                </>
+              ) : undefined,
+            ],
             ["Time", <Time us={of.time * 1000} />],
             ["Ordinal", <Id of={String(of.ordinal)} />],
           ]}
@@ -58,7 +109,21 @@ function Details({ of }: { of: Operation }) {
 export function OperationView({ id }: { id: string }) {
   const bench = useBench();
   const { reply, error } = useAsked(() => find(bench, id), id);
-  const title = reply ? <><Foreign text={nameOf(bench, reply)} /> {reply.error && <Badge tone="bad">failed</Badge>}</> : "Operation";
-  const kind = <a href={href("object", bench.address)}>Operation of <Foreign text={bench.description.name} /></a>;
-  return <Page kind={kind} title={title} subtitle={<Id of={reply?.id ?? id} full />}>{reply ? <Details of={reply} /> : <Trouble of={error} what="This operation" />}</Page>;
+  const title = reply ? (
+    <>
+      <Foreign text={nameOf(bench, reply)} /> {reply.error && <Badge tone="bad">failed</Badge>}
+    </>
+  ) : (
+    "Operation"
+  );
+  const kind = (
+    <a href={href("object", bench.address)}>
+      Operation of <Foreign text={bench.description.name} />
+    </a>
+  );
+  return (
+    <Page kind={kind} title={title} subtitle={<Id of={reply?.id ?? id} full />}>
+      {reply ? <Details of={reply} /> : <Trouble of={error} what="This operation" />}
+    </Page>
+  );
 }

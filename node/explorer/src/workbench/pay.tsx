@@ -1,5 +1,10 @@
 import { useState } from "preact/hooks";
-import { type Payment, type Plain, SmtError, Wallet } from "../../../../sdk/typescript/src/index.js";
+import {
+  type Payment,
+  type Plain,
+  SmtError,
+  Wallet,
+} from "../../../../sdk/typescript/src/index.js";
 import { hasValue } from "../money/key.js";
 import { asError } from "../net.js";
 import { Card, Command, Foreign, href, Id, Money } from "../ui.js";
@@ -12,10 +17,19 @@ import { Form } from "./form.js";
 const FIELDS: Named[] = [{ name: "memo", type: "string" }];
 
 /** Pays the object, or another payee, from the caller's account, and waits for the outcome. A refusal is an error. */
-export async function pay(bench: Bench, amount: bigint, memo: string | Uint8Array, payee = bench.address): Promise<Payment> {
+export async function pay(
+  bench: Bench,
+  amount: bigint,
+  memo: string | Uint8Array,
+  payee = bench.address,
+): Promise<Payment> {
   const { connection, caller, mayTopUp } = bench;
   requirePinForKeyFile(bench);
-  if (caller.source === "object dev") throw new SmtError("invalid_value", "object dev signs no payments. Choose another caller, or open the owner's key file");
+  if (caller.source === "object dev")
+    throw new SmtError(
+      "invalid_value",
+      "object dev signs no payments. Choose another caller, or open the owner's key file",
+    );
   const wallet = new Wallet(connection, caller.signer);
   const missing = amount + (await wallet.fee()) - (await wallet.balance());
   if (missing > 0n && mayTopUp) await wallet.faucet(missing);
@@ -25,37 +39,83 @@ export async function pay(bench: Bench, amount: bigint, memo: string | Uint8Arra
 /** Why a payment has not succeeded, and where its money is. */
 export function PaymentFailure({ of }: { of: SmtError }) {
   const link = of.details.id && <a href={href("payment", of.details.id)}>See the payment</a>;
-  if (of.refused) return <><Failure of={of} /> <div>The object has refused it, and sends the money back. {link}</div></>;
-  if (of.is("outcome_unknown")) return <span class="trouble">The outcome is not known yet. Submitting the same values again does not pay twice. {link}</span>;
+  if (of.refused)
+    return (
+      <>
+        <Failure of={of} /> <div>The object has refused it, and sends the money back. {link}</div>
+      </>
+    );
+  if (of.is("outcome_unknown"))
+    return (
+      <span class="trouble">
+        The outcome is not known yet. Submitting the same values again does not pay twice. {link}
+      </span>
+    );
   return <Failure of={of} />;
 }
 
 /** Pays the object, if it has a receiver. */
 export function Pay() {
   const bench = useBench();
-  const [{ busy, paid, error }, setLast] = useState<{ busy?: true; paid?: Payment; error?: SmtError }>({});
+  const [{ busy, paid, error }, setLast] = useState<{
+    busy?: true;
+    paid?: Payment;
+    error?: SmtError;
+  }>({});
   const receiver = bench.description.methods.find(({ kind }) => kind === "receiver");
   if (!receiver) return null;
   const { fee } = bench.network;
   // All payments of a key need one journal, and that of a key with real money is in its wallet's folder.
-  if (hasValue(bench.network)) return <Card title="Pay this object" note="This page pays no real money. Use your wallet:"><Command text={`smt-node wallet send --to ${bench.address} --amount BASE_UNITS`} /></Card>;
+  if (hasValue(bench.network))
+    return (
+      <Card title="Pay this object" note="This page pays no real money. Use your wallet:">
+        <Command text={`smt-node wallet send --to ${bench.address} --amount BASE_UNITS`} />
+      </Card>
+    );
   const submit = async ([memo]: Plain[], amount: bigint) => {
     setLast({ busy: true });
-    setLast(await pay(bench, amount, memo as string).then((paid) => ({ paid }), (error) => ({ error: asError(error) })));
+    setLast(
+      await pay(bench, amount, memo as string).then(
+        (paid) => ({ paid }),
+        (error) => ({ error: asError(error) }),
+      ),
+    );
     announceChange(bench);
   };
   return (
     <Card id="pay" title="Pay this object" note={receiver.text && <Doc text={receiver.text} />}>
-      <Form name={receiver.name} fields={FIELDS} money="required" action="Pay" isPrimary busy={busy} submit={submit}>
+      <Form
+        name={receiver.name}
+        fields={FIELDS}
+        money="required"
+        action="Pay"
+        isPrimary
+        busy={busy}
+        submit={submit}
+      >
         <output id={`answer-${receiver.name}`} class="answer">
           {busy && "Waiting for the object …"}
           {error && <PaymentFailure of={error} />}
-          {paid && <>The object has accepted {paid.replayed && "an earlier payment of "}<Money of={paid.amount} />: <Id of={paid.id} to="payment" /></>}
+          {paid && (
+            <>
+              The object has accepted {paid.replayed && "an earlier payment of "}
+              <Money of={paid.amount} />: <Id of={paid.id} to="payment" />
+            </>
+          )}
         </output>
       </Form>
       <small class="quiet">
-        A payment calls <code><Foreign text={receiver.name} /></code>, and comes back if that refuses it.
-        {fee > 0n && <> The fee is <Money of={fee} />.</>}
+        A payment calls{" "}
+        <code>
+          <Foreign text={receiver.name} />
+        </code>
+        , and comes back if that refuses it.
+        {fee > 0n && (
+          <>
+            {" "}
+            The fee is <Money of={fee} />.
+          </>
+        )}
         {bench.mayTopUp && " The faucet gives the caller what it lacks."}
       </small>
     </Card>

@@ -11,7 +11,11 @@ export const ProvenProgram = createContext<Verified<unknown> | undefined>(undefi
 
 export function MethodsMark() {
   const program = useContext(ProvenProgram);
-  return program ? <Claim of={program} show={() => <small>Names and types</small>} /> : <Reported />;
+  return program ? (
+    <Claim of={program} show={() => <small>Names and types</small>} />
+  ) : (
+    <Reported />
+  );
 }
 
 /** What a row was made from, in hex. */
@@ -24,12 +28,27 @@ function EntryProof({ of }: { of: Shown }) {
   const { address, network } = useBench();
   const { reply, error } = useEntry(address, of.key);
   const program = useContext(ProvenProgram);
-  if (!reply && error) return <Badge tone={isFalse(error) ? "bad" : "warn"} title={foreign(error.message)}>{isFalse(error) ? "false proof" : "no proof"}</Badge>;
+  if (!reply && error)
+    return (
+      <Badge tone={isFalse(error) ? "bad" : "warn"} title={foreign(error.message)}>
+        {isFalse(error) ? "false proof" : "no proof"}
+      </Badge>
+    );
   if (!reply) return <Badge>checking</Badge>;
   if (!program && !network.isClosed) return <Badge tone="warn">unverified types</Badge>;
   const signed = reply.value.value;
   if ((signed && bytesToHex(signed)) === of.value) return <Claim of={reply} show={() => null} />;
-  return <Badge tone="warn" title="The signed state has another value. A change takes an epoch or two to get there.">differs</Badge>;
+  return (
+    <Badge
+      tone="warn"
+      title="The signed state has another value. A change takes an epoch or two to get there."
+    >
+      differs
+    </Badge>
+  );
 }
 
-export const proofColumn = <Row,>(shown: (row: Row) => Shown): Column<Row> => ({ name: "Proof", cell: (row) => <EntryProof of={shown(row)} /> });
+export const proofColumn = <Row,>(shown: (row: Row) => Shown): Column<Row> => ({
+  name: "Proof",
+  cell: (row) => <EntryProof of={shown(row)} />,
+});

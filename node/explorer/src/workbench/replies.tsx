@@ -26,20 +26,55 @@ function Retry({ number }: FailedReply) {
   };
   const run = async () => {
     setLast({ busy: true });
-    setLast(await send().then(() => ({}), (error) => ({ error: asError(error) })));
+    setLast(
+      await send().then(
+        () => ({}),
+        (error) => ({ error: asError(error) }),
+      ),
+    );
     announceChange(bench);
   };
-  return <><button type="button" class="small" disabled={last.busy} onClick={run}>Run again</button>{last.error && <div><Failure of={last.error} /><GasAdvice of={last.error} /></div>}</>;
+  return (
+    <>
+      <button type="button" class="small" disabled={last.busy} onClick={run}>
+        Run again
+      </button>
+      {last.error && (
+        <div>
+          <Failure of={last.error} />
+          <GasAdvice of={last.error} />
+        </div>
+      )}
+    </>
+  );
 }
 
-const NOTE = "The method that takes each of these replies has failed. Anybody can run it again once the cause is gone.";
+const NOTE =
+  "The method that takes each of these replies has failed. Anybody can run it again once the cause is gone.";
 
 export function FailedReplies({ of }: { of: FailedReply[] }) {
   const { address, description } = useBench();
   const columns: Column<FailedReply>[] = [
-    { name: "Method", cell: ({ method, ordinal }) => <a href={href("object", address, ordinal)}><code><Foreign text={methodName(description, method)} /></code></a> },
+    {
+      name: "Method",
+      cell: ({ method, ordinal }) => (
+        <a href={href("object", address, ordinal)}>
+          <code>
+            <Foreign text={methodName(description, method)} />
+          </code>
+        </a>
+      ),
+    },
     { name: "Reply from", cell: ({ to }) => <Address of={to} /> },
-    { name: "Error", wide: true, cell: ({ kind }) => <span class="trouble"><Foreign text={kind} /></span> },
+    {
+      name: "Error",
+      wide: true,
+      cell: ({ kind }) => (
+        <span class="trouble">
+          <Foreign text={kind} />
+        </span>
+      ),
+    },
     { name: "Action", cell: (reply) => <Retry {...reply} /> },
   ];
   return (

@@ -1,5 +1,16 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { Ago, Badge, Card, type Column, counted, Duration, Reported, Table, Trouble, useSlice } from "../ui.js";
+import {
+  Ago,
+  Badge,
+  Card,
+  type Column,
+  counted,
+  Duration,
+  Reported,
+  Table,
+  Trouble,
+  useSlice,
+} from "../ui.js";
 import { inspect, useLive } from "./bench.js";
 import { Call } from "./call.js";
 
@@ -16,20 +27,48 @@ const COLUMNS: Column<ScheduledCall>[] = [
   {
     name: "Call",
     wide: true,
-    cell: (call) => <><Call of={{ ...call, arguments: hexToBytes(call.arguments) }} /> {call.failures > 0 && <Badge tone="bad">{counted(call.failures, "failure")}</Badge>}</>,
+    cell: (call) => (
+      <>
+        <Call of={{ ...call, arguments: hexToBytes(call.arguments) }} />{" "}
+        {call.failures > 0 && <Badge tone="bad">{counted(call.failures, "failure")}</Badge>}
+      </>
+    ),
   },
   { name: "Next run", cell: ({ due_us }) => <Ago us={due_us} /> },
-  { name: "After that", cell: ({ every_us }) => (every_us ? <>repeats every <Duration ms={Number(every_us) / 1000} /></> : "does not repeat") },
+  {
+    name: "After that",
+    cell: ({ every_us }) =>
+      every_us ? (
+        <>
+          repeats every <Duration ms={Number(every_us) / 1000} />
+        </>
+      ) : (
+        "does not repeat"
+      ),
+  },
 ];
 
-const NOTE = "A program can cancel or postpone a call. Presence postpones its sweep until the next session expires.";
+const NOTE =
+  "A program can cancel or postpone a call. Presence postpones its sweep until the next session expires.";
 
 export function Scheduled() {
-  const { reply, error } = useLive((bench) => inspect<{ calls: ScheduledCall[] }>(bench, "smt_getScheduledCalls"));
+  const { reply, error } = useLive((bench) =>
+    inspect<{ calls: ScheduledCall[] }>(bench, "smt_getScheduledCalls"),
+  );
   const { slice, pager } = useSlice(reply?.calls ?? [], 5, "call");
   return (
     <Card id="scheduled" title="Next scheduled calls" note={NOTE} flush actions={<Reported />}>
-      {reply ? <Table label="Scheduled calls" rows={slice} keyOf={({ id }) => id} columns={COLUMNS} empty="No call is scheduled." /> : <Trouble of={error} what="Its scheduled calls" />}
+      {reply ? (
+        <Table
+          label="Scheduled calls"
+          rows={slice}
+          keyOf={({ id }) => id}
+          columns={COLUMNS}
+          empty="No call is scheduled."
+        />
+      ) : (
+        <Trouble of={error} what="Its scheduled calls" />
+      )}
       {pager}
     </Card>
   );

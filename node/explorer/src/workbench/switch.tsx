@@ -10,6 +10,16 @@ interface SwitchProps<Id> {
 /** Buttons of which one is pressed. */
 export const Switch = <Id extends string>({ label, of, current, choose }: SwitchProps<Id>) => (
   <div class="switch" role="group" aria-label={label}>
-    {of.map(([id, name]) => <button key={id} type="button" class="small" aria-pressed={id === current} onClick={() => choose(id)}>{name}</button>)}
+    {of.map(([id, name]) => (
+      <button
+        key={id}
+        type="button"
+        class="small"
+        aria-pressed={id === current}
+        onClick={() => choose(id)}
+      >
+        {name}
+      </button>
+    ))}
   </div>
 );

@@ -25,7 +25,10 @@ FAULTS = {
     "isolate": lambda net, *replicas: net.separate(*replicas),
     "cut one link": lambda net, one, two, _: net.separate(one, two),
     "mute": lambda net, *replicas: net.mute(*replicas),
-    "cut all links": lambda net, one, two, three: (net.separate(one, two, three), net.separate(two, three)),
+    "cut all links": lambda net, one, two, three: (
+        net.separate(one, two, three),
+        net.separate(two, three),
+    ),
 }
 results = []
 
@@ -43,7 +46,9 @@ def publish(net):
     net.command("object", "build", program, "--out", module := net.folder / "cells.wasm")
     net.heal()
     net.wait_until_ready()
-    return json.loads(net.command("object", "publish", module, "--json", "--rpc", net.urls[0]))["object"]
+    return json.loads(net.command("object", "publish", module, "--json", "--rpc", net.urls[0]))[
+        "object"
+    ]
 
 
 def inject_faults(net, work, chance, seconds):
@@ -86,10 +91,23 @@ def judge(work, logs, options):
         check(*verdict)
     whole = [log for log in logs if log is not None]
     if whole or not options.retain_epochs:
-        is_right = whole and all(log == sorted(call["ordinal"] for call in work.operations) for log in whole)
-        check("the log has each answered operation once, and no other", is_right, f"at {len(whole)} replicas")
+        is_right = whole and all(
+            log == sorted(call["ordinal"] for call in work.operations) for log in whole
+        )
+        check(
+            "the log has each answered operation once, and no other",
+            is_right,
+            f"at {len(whole)} replicas",
+        )
     # The replica that was cut off has answered stale reads until it knew that it was behind.
-    check(*expect(options.checker, "control: the checker rejects default reads", "not linearizable", work.operations + work.reads))
+    check(
+        *expect(
+            options.checker,
+            "control: the checker rejects default reads",
+            "not linearizable",
+            work.operations + work.reads,
+        )
+    )
 
 
 def run(net, options):
@@ -99,7 +117,10 @@ def run(net, options):
         work.wait_for_progress()
         cut_off(net, check)
         faults, recovery = inject_faults(net, work, random.Random(options.seed), options.seconds)
-        print(f"       {faults} faults; operations went on at most {recovery:.1f} s after each", flush=True)
+        print(
+            f"       {faults} faults; operations went on at most {recovery:.1f} s after each",
+            flush=True,
+        )
         work.stop()
         # What was answered has to outlast this: the last reads are part of the history.
         net.kill(*NODES)
@@ -110,7 +131,9 @@ def run(net, options):
         logs = [logged_ordinals(net, replica, address) for replica in REPLICAS]
     finally:
         net.kill(*NODES)
-        (net.folder / "history.jsonl").write_text("\n".join(map(json.dumps, work.operations + work.reads)))
+        (net.folder / "history.jsonl").write_text(
+            "\n".join(map(json.dumps, work.operations + work.reads))
+        )
     judge(work, logs, options)
 
 
@@ -137,7 +160,9 @@ def main():
     else:
         print(f"The history and the logs are in {folder}. The seed was {options.seed}.")
     # In cargo's form, which scripts/test adds up.
-    print(f"test result: {'ok' if all(results) else 'FAILED'}. {sum(results)} passed; {results.count(False)} failed;")
+    print(
+        f"test result: {'ok' if all(results) else 'FAILED'}. {sum(results)} passed; {results.count(False)} failed;"
+    )
     return int(not all(results))
 
 

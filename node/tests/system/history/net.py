@@ -22,7 +22,12 @@ class Links:
         self.cut = set()
         self._peer_ports, self._loop = peer_ports, asyncio.new_event_loop()
         pairs = [(caller, called) for caller in REPLICAS for called in REPLICAS if caller != called]
-        self._servers = {pair: self._loop.run_until_complete(asyncio.start_server(functools.partial(self._serve, *pair), HOST, 0)) for pair in pairs}
+        self._servers = {
+            pair: self._loop.run_until_complete(
+                asyncio.start_server(functools.partial(self._serve, *pair), HOST, 0)
+            )
+            for pair in pairs
+        }
         threading.Thread(target=self._loop.run_forever, daemon=True).start()
 
     def port(self, caller, called):
@@ -31,7 +36,10 @@ class Links:
     async def _serve(self, caller, called, reader, writer):
         with contextlib.suppress(OSError), contextlib.closing(writer):
             far_reader, far_writer = await asyncio.open_connection(HOST, self._peer_ports[called])
-            await asyncio.gather(self._pipe((caller, called), reader, far_writer), self._pipe((called, caller), far_reader, writer))
+            await asyncio.gather(
+                self._pipe((caller, called), reader, far_writer),
+                self._pipe((called, caller), far_reader, writer),
+            )
 
     async def _pipe(self, direction, reader, writer):
         with contextlib.suppress(OSError), contextlib.closing(writer):
@@ -50,9 +58,24 @@ class Net:
         self._rpc_ports, self._peer_ports = ports[::2], ports[1::2]
         self.urls = [f"http://{HOST}:{port}" for port in self._rpc_ports]
         self.links, self._processes = Links(self._peer_ports), {}
-        self.command("genesis", "--out", folder / "genesis", "--shards", 1, "--replicas", 3, "--seed", 1, "--epoch-ms", epoch_ms)
+        self.command(
+            "genesis",
+            "--out",
+            folder / "genesis",
+            "--shards",
+            1,
+            "--replicas",
+            3,
+            "--seed",
+            1,
+            "--epoch-ms",
+            epoch_ms,
+        )
         self._keys = sorted((folder / "genesis/keys").iterdir())
-        self._peers = [self.command("init", "--state", folder / f"state{replica}").split()[1] for replica in REPLICAS]
+        self._peers = [
+            self.command("init", "--state", folder / f"state{replica}").split()[1]
+            for replica in REPLICAS
+        ]
         for replica in REPLICAS:
             self.command("init", "--first-start", "--state", folder / f"state{replica}")
 
@@ -61,14 +84,34 @@ class Net:
         return launcher.smt(*words, env=self.env)
 
     def start(self, node):
-        words = ["run", "--genesis", self.folder / "genesis/genesis.bin", "--state", self.folder / f"state{node}", "--log", "info", *self._flags]
-        words += ["--listen", f"/ip4/{HOST}/tcp/{self._peer_ports[node]}", "--rpc", f"{HOST}:{self._rpc_ports[node]}"]
+        words = [
+            "run",
+            "--genesis",
+            self.folder / "genesis/genesis.bin",
+            "--state",
+            self.folder / f"state{node}",
+            "--log",
+            "info",
+            *self._flags,
+        ]
+        words += [
+            "--listen",
+            f"/ip4/{HOST}/tcp/{self._peer_ports[node]}",
+            "--rpc",
+            f"{HOST}:{self._rpc_ports[node]}",
+        ]
         # Nobody listens at the announced address. With the true one, replicas would bypass the proxies.
-        words += ["--follow", "root"] if node == FOLLOWER else ["--keys", self._keys[node], "--announce", f"/ip4/{HOST}/tcp/1"]
+        words += (
+            ["--follow", "root"]
+            if node == FOLLOWER
+            else ["--keys", self._keys[node], "--announce", f"/ip4/{HOST}/tcp/1"]
+        )
         for other in set(REPLICAS) - {node}:
             port = self._peer_ports[other] if node == FOLLOWER else self.links.port(node, other)
             words += ["--bootnode", f"/ip4/{HOST}/tcp/{port}/p2p/{self._peers[other]}"]
-        self._processes[node] = launcher.start(*words, log=self.folder / f"node{node}.log", env=self.env)
+        self._processes[node] = launcher.start(
+            *words, log=self.folder / f"node{node}.log", env=self.env
+        )
 
     def kill(self, *nodes):
         launcher.kill(*(self._processes.pop(node) for node in nodes if node in self._processes))

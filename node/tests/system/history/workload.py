@@ -21,22 +21,40 @@ class Workload:
 
         With a `payer`, all writers sign with that key and pay with its gas.
         """
-        self._nodes, self._genesis, self._pause, self._payer = range(len(net.urls)), genesis, pause, payer
+        self._nodes, self._genesis, self._pause, self._payer = (
+            range(len(net.urls)),
+            genesis,
+            pause,
+            payer,
+        )
         self.operations, self.reads = [], []
         #: Errors that leave the fate of an operation open.
         self.failures = []
-        self._net, self._address, self._values, self._stops = net, address, itertools.count(1), threading.Event()
+        self._net, self._address, self._values, self._stops = (
+            net,
+            address,
+            itertools.count(1),
+            threading.Event(),
+        )
         clients = [(self._write, number % len(self._nodes)) for number in range(WRITERS)]
-        clients += [(self._read_at, node, mode) for node in self._nodes for mode in ("confirmed", "live")] + [(self._read_anywhere,)]
+        clients += [
+            (self._read_at, node, mode) for node in self._nodes for mode in ("confirmed", "live")
+        ] + [(self._read_anywhere,)]
         chances = (random.Random(f"{seed} {number}") for number in itertools.count())
-        self._threads = [threading.Thread(target=work, args=(next(chances), *more), daemon=True) for work, *more in clients]
+        self._threads = [
+            threading.Thread(target=work, args=(next(chances), *more), daemon=True)
+            for work, *more in clients
+        ]
         for thread in self._threads:
             thread.start()
 
     def wait_for_progress(self):
         """Waits for the answer to an operation that begins after now."""
         now, known = time.monotonic_ns(), len(self.operations)
-        until("an operation is answered", lambda: any(call["start"] > now for call in self.operations[known:]))
+        until(
+            "an operation is answered",
+            lambda: any(call["start"] > now for call in self.operations[known:]),
+        )
 
     def stop(self):
         self._stops.set()
@@ -45,11 +63,28 @@ class Workload:
     def read(self, node, mode, after=0):
         """Reads once. A read that fails has no effect, so it is not recorded."""
         start = time.monotonic_ns()
-        reply = self._net.call(node, "smt_readObject", {"object": self._address, **ALL, "read": mode, "after": str(after)})
+        reply = self._net.call(
+            node,
+            "smt_readObject",
+            {"object": self._address, **ALL, "read": mode, "after": str(after)},
+        )
         if not isinstance(reply, dict):
             return None
-        outcome = {"ordinal": int(reply["ordinal"]), "answer": cbor2.loads(bytes.fromhex(reply["answer"]))}
-        self.reads.append(call := {"method": "all", "mode": mode, "after": after, "node": node, "start": start, "end": time.monotonic_ns(), **outcome})
+        outcome = {
+            "ordinal": int(reply["ordinal"]),
+            "answer": cbor2.loads(bytes.fromhex(reply["answer"])),
+        }
+        self.reads.append(
+            call := {
+                "method": "all",
+                "mode": mode,
+                "after": after,
+                "node": node,
+                "start": start,
+                "end": time.monotonic_ns(),
+                **outcome,
+            }
+        )
         return call
 
     def _read_at(self, chance, node, mode):
@@ -66,11 +101,17 @@ class Workload:
         """The client sends each operation to one endpoint after another until its answer is definite."""
         urls = self._net.urls
         connection = Connection(urls[first:] + urls[:first], self._genesis)
-        cells = SharedObject(connection, self._address, self._payer or Key.make(), own_gas=self._payer is not None)
+        cells = SharedObject(
+            connection, self._address, self._payer or Key.make(), own_gas=self._payer is not None
+        )
         while not self._stops.wait(chance.uniform(0, self._pause)):
             value, method = next(self._values), chance.choice(list(MUTATORS))
             # About half of the shifts are refused.
-            arguments = [chance.randrange(4), value] if method == "swap" else [*chance.sample(range(4), 2), chance.randint(1, 2 * value)]
+            arguments = (
+                [chance.randrange(4), value]
+                if method == "swap"
+                else [*chance.sample(range(4), 2), chance.randint(1, 2 * value)]
+            )
             call = {"method": method, "arguments": arguments, "start": time.monotonic_ns()}
             try:
                 ordinal, *answer = cells.change(*MUTATORS[method], arguments, t.list(t.u64))
@@ -80,4 +121,6 @@ class Workload:
                     self.failures += [] if error.retryable else [str(error)]
                     continue
                 ordinal, answer = int(error.details["ordinal"]), None
-            self.operations.append({**call, "end": time.monotonic_ns(), "ordinal": ordinal, "answer": answer})
+            self.operations.append(
+                {**call, "end": time.monotonic_ns(), "ordinal": ordinal, "answer": answer}
+            )

@@ -38,7 +38,9 @@ def prepare_users(net):
     with ThreadPoolExecutor() as pool:
         customers = pool.submit(Customers, net)
         shards = [(Chat, History), (Arena,), (Cards, Queue)]
-        (chat, history), *others = pool.map(lambda shard: [kind(net, shard) for kind in shards[shard]], plan.SHARDS)
+        (chat, history), *others = pool.map(
+            lambda shard: [kind(net, shard) for kind in shards[shard]], plan.SHARDS
+        )
     return [customers.result(), chat, *sum(others, [])], [history, Auditor(net, customers.result())]
 
 
@@ -57,14 +59,24 @@ def inject(net, faults, clock, report):
         fault()
         wait_until_ready(net.nodes)
         report.faults.append((round(began), name, round(clock() - began)))
-    yield "the network has recovered from all faults under load", clock() < seconds, f"from the last in second {clock():.0f}"
+    yield (
+        "the network has recovered from all faults under load",
+        clock() < seconds,
+        f"from the last in second {clock():.0f}",
+    )
     time.sleep(max(0, seconds - clock()))
 
 
 def check_stores(net):
     for node in net.nodes:
         node.stop()
-    sound = [node.name for node in net.nodes if not node.machine.attempt(f"smt-node db check --genesis net/genesis.bin --state {node.state}").returncode]
+    sound = [
+        node.name
+        for node in net.nodes
+        if not node.machine.attempt(
+            f"smt-node db check --genesis net/genesis.bin --state {node.state}"
+        ).returncode
+    ]
     yield same("`db check` finds no damage", [node.name for node in net.nodes], sound, "stores")
 
 
@@ -96,7 +108,9 @@ def rehearse(stack, options, report):
     answered = min(probe.answers / max(1, len(probe.step_seconds)) for probe in probes)
     yield "each replica has answered most of its probes", answered > 0.5, f"at least {answered:.0%}"
     samples = {monitor.name: monitor.samples for monitor in monitors}
-    report.collect("health", health.verdicts(samples, options.seconds, faults.outages, net.bounds, net.supply))
+    report.collect(
+        "health", health.verdicts(samples, options.seconds, faults.outages, net.bounds, net.supply)
+    )
     report.add_waits(users)
     report.add_usage(samples, options.seconds)
     for part in [*users, crowd, *observers]:
@@ -122,7 +136,9 @@ def main():
     with contextlib.ExitStack() as stack:
         report.collect("the rehearsal", rehearse(stack, options, report))
     options.report.write_text(report.text(options.seconds, *versions))
-    say(f"The rehearsal has {'passed' if report.has_passed else 'FAILED'}. Its report is {options.report}, and the logs are in {options.work}.")
+    say(
+        f"The rehearsal has {'passed' if report.has_passed else 'FAILED'}. Its report is {options.report}, and the logs are in {options.work}."
+    )
     return int(not report.has_passed)
 
 

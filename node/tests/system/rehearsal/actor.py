@@ -17,7 +17,10 @@ class Actor:
 
     def __init__(self, name):
         self.name, self.error, self.step_seconds = name, None, []
-        self.stops, self._thread = threading.Event(), threading.Thread(target=self._repeat, daemon=True)
+        self.stops, self._thread = (
+            threading.Event(),
+            threading.Thread(target=self._repeat, daemon=True),
+        )
 
     def start(self):
         self._thread.start()
@@ -42,8 +45,16 @@ class Actor:
 def same(promise, expected, found, unit):
     """Compares two numbers or two lists. Expecting nothing fails, because then nothing was tried."""
     if expected == found:
-        return promise, bool(expected), f"{len(found) if isinstance(found, list) else found:,} {unit}"
+        return (
+            promise,
+            bool(expected),
+            f"{len(found) if isinstance(found, list) else found:,} {unit}",
+        )
     if isinstance(expected, list):
         first = next((pair for pair in zip(expected, found) if pair[0] != pair[1]), "at the end")
-        return promise, False, f"expected {len(expected)} {unit}, found {len(found)}; first difference: {first}"
+        return (
+            promise,
+            False,
+            f"expected {len(expected)} {unit}, found {len(found)}; first difference: {first}",
+        )
     return promise, False, f"expected {expected} {unit}, found {found}"

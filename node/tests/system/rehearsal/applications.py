@@ -19,12 +19,18 @@ from .actor import Actor, same
 
 def as_developer(net, shard, command):
     """Runs a command of `smt-node object` with the key of the shard's developer."""
-    return json.loads(net.users.run(f"smt-node object {command} --key-file developer-{shard}.key --rpc {net.shards[shard][0].url} --yes --json"))
+    return json.loads(
+        net.users.run(
+            f"smt-node object {command} --key-file developer-{shard}.key --rpc {net.shards[shard][0].url} --yes --json"
+        )
+    )
 
 
 def publish(net, shard, module):
     """Returns the address of a new object, which pays for its callers."""
-    address = as_developer(net, shard, f"publish {shlex.quote(str(module))} --units 256 --gas {plan.GAS_AMOUNT}")["object"]
+    address = as_developer(
+        net, shard, f"publish {shlex.quote(str(module))} --units 256 --gas {plan.GAS_AMOUNT}"
+    )["object"]
     as_developer(net, shard, f"sponsor {address} --member {plan.GAS_RATE} --guests {plan.GAS_RATE}")
     return address
 
@@ -32,15 +38,22 @@ def publish(net, shard, module):
 class Application(Actor):
     def __init__(self, name, net, shard):
         super().__init__(name)
-        self.address = publish(net, shard, net.options.release / f"share/smt-node/programs/{name}.wasm")
-        net.users.run(f"smt-node object client {self.address} --language python --library package --out {name} --rpc {net.shards[shard][0].url}")
+        self.address = publish(
+            net, shard, net.options.release / f"share/smt-node/programs/{name}.wasm"
+        )
+        net.users.run(
+            f"smt-node object client {self.address} --language python --library package --out {name} --rpc {net.shards[shard][0].url}"
+        )
         sys.path.append(str(net.users.home / name))
         self.module = importlib.import_module(f"{name}_client")
         self._users = [(net.connect(shard, first), Key.make()) for first in (1, 2)]
 
     def clients(self, address):
         """Two users, who begin at different replicas."""
-        return [getattr(self.module, self.name.title())(connection, address, key) for connection, key in self._users]
+        return [
+            getattr(self.module, self.name.title())(connection, address, key)
+            for connection, key in self._users
+        ]
 
 
 class Chat(Application):
@@ -54,8 +67,13 @@ class Chat(Application):
 
     def verdicts(self):
         self._reader.me().confirmed()
-        found = [(message.id, message.text) for message in rows(lambda page: self._reader.messages("general", page))]
-        yield same("the chat has each message once, in order", self._posted, found[::-1], "messages")
+        found = [
+            (message.id, message.text)
+            for message in rows(lambda page: self._reader.messages("general", page))
+        ]
+        yield same(
+            "the chat has each message once, in order", self._posted, found[::-1], "messages"
+        )
 
 
 class Queue(Application):
@@ -89,11 +107,18 @@ class Cards(Application):
         host, guest = self.clients(self._lobby.open_table("host", 2))
         guest.sit("guest")
         host.play(self.module.MoveDraw())
-        self._hands.append([seat.cards for seat in guest.view().confirmed(timeout=LONG_SECONDS).seats])
+        self._hands.append(
+            [seat.cards for seat in guest.view().confirmed(timeout=LONG_SECONDS).seats]
+        )
         host.close()
 
     def verdicts(self):
-        yield same("in each game of cards, the guest sees the host's move", [[6, 5]] * len(self._hands), self._hands, "games")
+        yield same(
+            "in each game of cards, the guest sees the host's move",
+            [[6, 5]] * len(self._hands),
+            self._hands,
+            "games",
+        )
 
 
 class Arena(Application):
@@ -125,7 +150,11 @@ class Arena(Application):
     def verdicts(self):
         self._session.leave()
         ticks = self._ticks
-        yield "the arena still ticks, and has never gone back", ticks == sorted(ticks) and ticks[-1] > ticks[-5], f"{ticks[-1]:,} ticks"
+        yield (
+            "the arena still ticks, and has never gone back",
+            ticks == sorted(ticks) and ticks[-1] > ticks[-5],
+            f"{ticks[-1]:,} ticks",
+        )
 
 
 class Probe(Actor):
@@ -133,7 +162,10 @@ class Probe(Actor):
 
     def __init__(self, net, node, cells):
         super().__init__(f"the probe of {node.name}")
-        self._cells, self.answers = SharedObject(Connection([node.url], net.genesis), cells, Key.make()), 0
+        self._cells, self.answers = (
+            SharedObject(Connection([node.url], net.genesis), cells, Key.make()),
+            0,
+        )
 
     def step(self):
         # Its replica may be down or cut off.
@@ -147,7 +179,11 @@ class History(Actor):
 
     def __init__(self, net, shard):
         super().__init__("history")
-        self._net, self._nodes, self._address = net, net.shards[shard], publish(net, shard, net.options.cells)
+        self._net, self._nodes, self._address = (
+            net,
+            net.shards[shard],
+            publish(net, shard, net.options.cells),
+        )
         self.urls, self._log, self._next = [node.url for node in self._nodes], [], "0"
         # The history needs the ordinals of refused calls. Those of a guest would fail their trial, and never reach the log.
         as_developer(net, shard, f"fund --gas {plan.GAS_AMOUNT}")
@@ -168,7 +204,9 @@ class History(Actor):
         self._copy_log(random.choice(self._nodes).call)
 
     def _copy_log(self, call):
-        while (page := call("smt_getOperations", {"object": self._address, "from": self._next})) and page["next"] != self._next:
+        while (
+            page := call("smt_getOperations", {"object": self._address, "from": self._next})
+        ) and page["next"] != self._next:
             self._log += [int(operation["ordinal"]) for operation in page["operations"]]
             self._next = page["next"]
 
@@ -177,7 +215,14 @@ class History(Actor):
         for node in range(len(self._nodes)):
             until("each replica confirms a read", lambda: work.read(node, "confirmed"))
         self._copy_log(self._nodes[0].insist)
-        (self._net.users.home / "history.jsonl").write_text("\n".join(map(json.dumps, work.operations + work.reads)))
+        (self._net.users.home / "history.jsonl").write_text(
+            "\n".join(map(json.dumps, work.operations + work.reads))
+        )
         answered = sorted(call["ordinal"] for call in work.operations)
-        yield same("the log has each answered operation once, and no other", answered, self._log, "operations")
+        yield same(
+            "the log has each answered operation once, and no other",
+            answered,
+            self._log,
+            "operations",
+        )
         yield from verdicts(work, self._net.options.checker, plan.EPOCH_MS)

@@ -15,7 +15,9 @@ class Crowd:
     name = "smt-bench"
 
     def __init__(self, net):
-        lines = net.users.run(f"{net.bench} accounts --level 1 --count {plan.PAYERS + plan.ATTACKERS}")
+        lines = net.users.run(
+            f"{net.bench} accounts --level 1 --count {plan.PAYERS + plan.ATTACKERS}"
+        )
         self._net, self.accounts = net, lines.split()
         self._payers = [line.split() for line in lines.splitlines()[: plan.PAYERS]]
 
@@ -23,10 +25,16 @@ class Crowd:
         """Returns when both are at work."""
         net, duration = self._net, f"--duration {self._net.options.seconds}"
         flags = f"--endpoints {_endpoints(net.shards[plan.ATTACKED_SHARD])} --first-account {plan.PAYERS} --slower {plan.ATTACKS_SLOWER}"
-        self._attackers = net.attackers.spawn("attack", f"{net.bench} attack {flags} {duration}", ready="armed")
+        self._attackers = net.attackers.spawn(
+            "attack", f"{net.bench} attack {flags} {duration}", ready="armed"
+        )
         load = f"--accounts {plan.PAYERS} --rate {plan.PAYMENTS_PER_SECOND} --cross-share 0.2 --live-signed --warm-up 0 {duration}"
         checks = f"--all-readers --give-up {LONG_SECONDS} --every-receipt 1 --json payments.json"
-        self._generator = net.users.spawn("tps", f"{net.bench} tps --endpoints {_endpoints(net.replicas)} {load} {checks}", ready="measuring")
+        self._generator = net.users.spawn(
+            "tps",
+            f"{net.bench} tps --endpoints {_endpoints(net.replicas)} {load} {checks}",
+            ready="measuring",
+        )
 
     def verdicts(self):
         self._generator.wait(3 * LONG_SECONDS)
@@ -35,14 +43,34 @@ class Crowd:
         outcome = json.loads((net.users.home / "payments.json").read_text())
         final, latency = outcome["counts"]["final"], outcome["latency_ms"]["final"]
         unit = f"payments, median {latency['p50']:,.0f} ms, p99 {latency['p99']:,.0f} ms"
-        yield same("every payment of the generator is final", outcome["counts"]["offered"], final, unit)
-        accounts = [net.shards[shard][1].insist("smt_getAccount", {"address": row[shard]}) for row in self._payers for shard in plan.SHARDS]
-        yield same("each has used one seq", final, sum(int(account["next_seq"]) for account in accounts), "seqs")
+        yield same(
+            "every payment of the generator is final", outcome["counts"]["offered"], final, unit
+        )
+        accounts = [
+            net.shards[shard][1].insist("smt_getAccount", {"address": row[shard]})
+            for row in self._payers
+            for shard in plan.SHARDS
+        ]
+        yield same(
+            "each has used one seq",
+            final,
+            sum(int(account["next_seq"]) for account in accounts),
+            "seqs",
+        )
         spent = sum(plan.BALANCE - int(account["balance"]) for account in accounts)
-        yield same("together, its accounts lack only the fees", final * plan.LIMITS["fee"], spent, "base units")
+        yield same(
+            "together, its accounts lack only the fees",
+            final * plan.LIMITS["fee"],
+            spent,
+            "base units",
+        )
         for name, check in outcome["checks"].items():
             yield f"the generator's check `{name}`", check["verdict"] == "pass", check["text"]
         rounds = json.loads((net.attackers.home / "attack.log").read_text().splitlines()[-1])
         # A round fails whenever its replica is down.
         idle = [name for name, count in rounds.items() if count["done"] <= count["failed"]]
-        yield "each attack has completed most of its rounds", bool(rounds) and not idle, idle or f"{len(rounds)} attacks"
+        yield (
+            "each attack has completed most of its rounds",
+            bool(rounds) and not idle,
+            idle or f"{len(rounds)} attacks",
+        )

@@ -17,11 +17,18 @@ def values(samples, name):
 
 
 def quarters(samples, seconds):
-    return [[sample for sample in samples if sample["at"] * 4 // seconds == quarter] for quarter in range(4)]
+    return [
+        [sample for sample in samples if sample["at"] * 4 // seconds == quarter]
+        for quarter in range(4)
+    ]
 
 
 def cpu_seconds(samples):
-    return sum(now["cpu"] - before["cpu"] for before, now in pairwise(samples) if now["process"] == before["process"])
+    return sum(
+        now["cpu"] - before["cpu"]
+        for before, now in pairwise(samples)
+        if now["process"] == before["process"]
+    )
 
 
 def replicas_of(nodes, shard):
@@ -30,7 +37,11 @@ def replicas_of(nodes, shard):
 
 def progress(replicas, kind):
     """The times at which a shard was seen to have advanced. A replica that only catches up does not count."""
-    pairs = [pair for samples in replicas for pair in pairwise(sample for sample in samples if kind in sample and "cuts" in sample)]
+    pairs = [
+        pair
+        for samples in replicas
+        for pair in pairwise(sample for sample in samples if kind in sample and "cuts" in sample)
+    ]
     highest = newest_cut = 0
     for before, now in sorted(pairs, key=lambda pair: pair[1]["at"]):
         # Each process counts payments from its own start, while cuts and operations have the shard's numbers.
@@ -43,7 +54,10 @@ def progress(replicas, kind):
 def longest_rest(times, seconds, outages):
     """Its length without the time in which there was no quorum, and its beginning."""
     spans = pairwise([0, *(time for time in times if time < seconds), seconds])
-    return max((end - start - sum(max(0, min(end, up) - max(start, down)) for down, up in outages), start) for start, end in spans)
+    return max(
+        (end - start - sum(max(0, min(end, up) - max(start, down)) for down, up in outages), start)
+        for start, end in spans
+    )
 
 
 def growth(samples, seconds):
@@ -62,32 +76,72 @@ def growth(samples, seconds):
 
 def rest_verdicts(nodes, seconds, outages):
     for kind in ("payments", "operations", "cuts"):
-        rests = [(*longest_rest(progress(replicas_of(nodes, shard), kind), seconds, outages), shard) for shard in plan.SHARDS]
+        rests = [
+            (*longest_rest(progress(replicas_of(nodes, shard), kind), seconds, outages), shard)
+            for shard in plan.SHARDS
+        ]
         rest, start, shard = max(rests)
         seen = f"at most {rest:.1f} s, in shard {shard} from second {start:.0f}"
-        yield f"with a quorum, {kind} never rest for more than {REST_SECONDS_MAX} s", rest <= REST_SECONDS_MAX, seen
+        yield (
+            f"with a quorum, {kind} never rest for more than {REST_SECONDS_MAX} s",
+            rest <= REST_SECONDS_MAX,
+            seen,
+        )
 
 
 def usage_verdicts(nodes, seconds, bounds):
     steady = {name: grown for name, samples in nodes.items() if (grown := growth(samples, seconds))}
     for what, limit in GROWTH_MAX.items():
         peak = int(max(max(values(samples, what)) for samples in nodes.values()))
-        yield f"{what} stays within the guide's bound", peak <= bounds[what], f"at most {peak >> 20:,} of {bounds[what] >> 20:,} MiB"
-        ratio, name = max(((grown[what], name) for name, grown in steady.items()), default=(0, None))
+        yield (
+            f"{what} stays within the guide's bound",
+            peak <= bounds[what],
+            f"at most {peak >> 20:,} of {bounds[what] >> 20:,} MiB",
+        )
+        ratio, name = max(
+            ((grown[what], name) for name, grown in steady.items()), default=(0, None)
+        )
         holds = ratio <= limit and len(steady) == len(nodes)
-        seen = f"at most {ratio:.2f} times (bound {limit}), at node {name}" if len(steady) == len(nodes) else "a node has restarted in it"
-        yield f"{what} no longer grows in the second half", holds if seconds >= GROWTH_SECONDS_MIN else None, seen
+        seen = (
+            f"at most {ratio:.2f} times (bound {limit}), at node {name}"
+            if len(steady) == len(nodes)
+            else "a node has restarted in it"
+        )
+        yield (
+            f"{what} no longer grows in the second half",
+            holds if seconds >= GROWTH_SECONDS_MIN else None,
+            seen,
+        )
 
 
 def ledger_verdicts(nodes, seconds, supply):
     samples = [sample for samples in nodes.values() for sample in samples]
     money = values(samples, "money")
-    yield "every global cut holds the money of the genesis", set(money) == {supply}, f"{money.count(supply):,} of {len(money):,} samples"
-    yield "no replica has signed conflicting records", set(values(samples, "convictions")) == {0}, ""
-    attacked = [sample for samples in replicas_of(nodes, plan.ATTACKED_SHARD) for sample in samples if seconds / 2 < sample["at"] < seconds]
+    yield (
+        "every global cut holds the money of the genesis",
+        set(money) == {supply},
+        f"{money.count(supply):,} of {len(money):,} samples",
+    )
+    yield (
+        "no replica has signed conflicting records",
+        set(values(samples, "convictions")) == {0},
+        "",
+    )
+    attacked = [
+        sample
+        for samples in replicas_of(nodes, plan.ATTACKED_SHARD)
+        for sample in samples
+        if seconds / 2 < sample["at"] < seconds
+    ]
     used = {of: max(values(attacked, of)) - min(values(attacked, of)) for of in ("fuel", "bytes")}
-    fuel, written = (amount / (plan.LIMITS[f"{of}_per_second"] * seconds / 2) for of, amount in used.items())
-    yield "the attacks use most of their shard's budget", max(fuel, written) > 0.5, f"{fuel:.0%} of the fuel and {written:.0%} of the bytes"
+    fuel, written = (
+        amount / (plan.LIMITS[f"{of}_per_second"] * seconds / 2) for of, amount in used.items()
+    )
+    yield (
+        "the attacks use most of their shard's budget",
+        max(fuel, written) > 0.5,
+        f"{fuel:.0%} of the fuel and {written:.0%} of the bytes",
+    )
 
 
 def verdicts(nodes, seconds, outages, bounds, supply):

@@ -24,7 +24,9 @@ class Machine:
         link.symlink_to(program)
 
     def attempt(self, command):
-        done = launcher.attempt(*self._enter, "sh", "-c", command, cwd=self.home, env=self.env, input="")
+        done = launcher.attempt(
+            *self._enter, "sh", "-c", command, cwd=self.home, env=self.env, input=""
+        )
         with open(self.home / "commands.log", "a") as log:
             print(f"$ {command}\n{done.stdout}{done.stderr}", file=log)
         return done
@@ -33,14 +35,23 @@ class Machine:
         """Returns the output of a command that has to succeed."""
         done = self.attempt(command)
         if done.returncode:
-            raise RuntimeError(f"{self.name}$ {command}: {done.stderr.strip() or done.stdout.strip()}")
+            raise RuntimeError(
+                f"{self.name}$ {command}: {done.stderr.strip() or done.stdout.strip()}"
+            )
         return done.stdout
 
     def spawn(self, name, command, ready=None, **settings):
         """Starts a program with its output in NAME.log, and waits until it has printed the word `ready`."""
         # SIGTERM, because the shaper has to delete its namespaces.
-        options = {"log": self.home / f"{name}.log", "ending": signal.SIGTERM, "cwd": self.home, "env": self.env | settings}
-        process = self._stack.enter_context(launcher.Process(*self._enter, *shlex.split(command), **options))
+        options = {
+            "log": self.home / f"{name}.log",
+            "ending": signal.SIGTERM,
+            "cwd": self.home,
+            "env": self.env | settings,
+        }
+        process = self._stack.enter_context(
+            launcher.Process(*self._enter, *shlex.split(command), **options)
+        )
         if ready:
             process.wait_for(ready)
         return process
@@ -50,14 +61,22 @@ class Node:
     """A replica, whose name is its seat, or the follower."""
 
     def __init__(self, name, machine, command, state, port):
-        self.name, self.machine, self.command, self.state, self.port = name, machine, command, state, port
+        self.name, self.machine, self.command, self.state, self.port = (
+            name,
+            machine,
+            command,
+            state,
+            port,
+        )
         self.endpoint = f"{machine.host}:{port}"
         self.url = f"http://{self.endpoint}"
         #: None while it is meant to be down.
         self.process = None
 
     def start(self, **settings):
-        self.process = self.machine.spawn(self.name, f"{self.command} --state {self.state} --rpc 0.0.0.0:{self.port}", **settings)
+        self.process = self.machine.spawn(
+            self.name, f"{self.command} --state {self.state} --rpc 0.0.0.0:{self.port}", **settings
+        )
 
     def kill(self):
         process, self.process = self.process, None
@@ -81,14 +100,22 @@ class Node:
         return launcher.call(self.url, method, params)
 
     def insist(self, method, params=None):
-        return until(f"node {self.name} answers {method} {params or ''}", lambda: self.call(method, params), 0.2)
+        return until(
+            f"node {self.name} answers {method} {params or ''}",
+            lambda: self.call(method, params),
+            0.2,
+        )
 
     def metrics(self):
         """Empty if the node does not answer."""
         return launcher.metrics(self.url)
 
     def metric(self, name):
-        return until(f"node {self.name} reports {name}", lambda: name in (metrics := self.metrics()) and metrics, 0.2)[name]
+        return until(
+            f"node {self.name} reports {name}",
+            lambda: name in (metrics := self.metrics()) and metrics,
+            0.2,
+        )[name]
 
 
 def wait_until_ready(nodes):

@@ -18,7 +18,10 @@ PROOF_SECONDS = 600
 
 
 def key_in(shard):
-    while int.from_bytes(account_of((key := Key.make()).public_key)) * len(plan.SHARDS) >> 256 != shard:
+    while (
+        int.from_bytes(account_of((key := Key.make()).public_key)) * len(plan.SHARDS) >> 256
+        != shard
+    ):
         pass
     return key
 
@@ -37,7 +40,10 @@ class Customers(Actor):
         super().__init__("wallets")
         keys = [key_in(shard) for shard in plan.SHARDS]
         self._net, self.addresses, self.payments = net, [key.address(PREFIX) for key in keys], []
-        self._wallets = [Wallet(net.connect(shard), key, net.users.home / "journal") for shard, key in enumerate(keys)]
+        self._wallets = [
+            Wallet(net.connect(shard), key, net.users.home / "journal")
+            for shard, key in enumerate(keys)
+        ]
         self.balances = [GRANT for _ in keys]
         for address in self.addresses:
             net.users.run(f"smt-node wallet faucet {address} --amount {GRANT}")
@@ -45,24 +51,53 @@ class Customers(Actor):
     def step(self):
         payer, payee = ((len(self.payments) + ahead) % len(self._wallets) for ahead in (0, 1))
         amount = random.randint(1, 100)
-        self.payments.append(self._wallets[payer].pay(self.addresses[payee], amount, timeout=LONG_SECONDS))
+        self.payments.append(
+            self._wallets[payer].pay(self.addresses[payee], amount, timeout=LONG_SECONDS)
+        )
         self.balances[payer] -= amount + plan.LIMITS["fee"]
         self.balances[payee] += amount
 
     def verdicts(self):
         for payment in self.payments[-len(self._wallets) :]:
-            self._wallets[self.addresses.index(payment.payer)].reach(payment, "credited", timeout=LONG_SECONDS)
+            self._wallets[self.addresses.index(payment.payer)].reach(
+                payment, "credited", timeout=LONG_SECONDS
+            )
         #: The cuts that hold the last balances.
-        self.last_epochs = [max(node.metric("smt_epoch") for node in shard) for shard in self._net.shards]
+        self.last_epochs = [
+            max(node.metric("smt_epoch") for node in shard) for shard in self._net.shards
+        ]
         places = [(shard, node) for shard in plan.SHARDS for node in self._net.shards[shard]]
-        until("all replicas have those cuts", lambda: all(node.metric("smt_epoch") >= self.last_epochs[shard] for shard, node in places), 0.2)
-        found = [int(node.insist("smt_getAccount", {"address": self.addresses[shard]})["balance"]) for shard, node in places]
-        yield same("each wallet has what its receipts add up to", [self.balances[shard] for shard, _ in places], found, "replicas")
+        until(
+            "all replicas have those cuts",
+            lambda: all(
+                node.metric("smt_epoch") >= self.last_epochs[shard] for shard, node in places
+            ),
+            0.2,
+        )
+        found = [
+            int(node.insist("smt_getAccount", {"address": self.addresses[shard]})["balance"])
+            for shard, node in places
+        ]
+        yield same(
+            "each wallet has what its receipts add up to",
+            [self.balances[shard] for shard, _ in places],
+            found,
+            "replicas",
+        )
         # It knows only the genesis, and no change of keys.
         stranger = self._net.connect(0)
         proven = [_proven(stranger, payment.receipt) for payment in self.payments]
-        yield same("a stranger accepts every receipt", [payment.id for payment in self.payments], proven, "receipts")
-        yield "control: it refuses a receipt with a flipped bit", not _proven(stranger, flipped(self.payments[-1].receipt)), ""
+        yield same(
+            "a stranger accepts every receipt",
+            [payment.id for payment in self.payments],
+            proven,
+            "receipts",
+        )
+        yield (
+            "control: it refuses a receipt with a flipped bit",
+            not _proven(stranger, flipped(self.payments[-1].receipt)),
+            "",
+        )
 
 
 def _proven(connection, receipt):
@@ -86,7 +121,13 @@ class Auditor(Actor):
         for shard, chain in enumerate(self._chains):
             after = f"--after {shard}-{len(chain) - 1}.proof" if chain else ""
             # The rehearsal stops shards, so another shard's header may be old.
-            shown = self._fetch(shard, f"{shard}-{len(chain)}.proof", f"--account {self._customers.addresses[shard]}", after, "--max-gap any")
+            shown = self._fetch(
+                shard,
+                f"{shard}-{len(chain)}.proof",
+                f"--account {self._customers.addresses[shard]}",
+                after,
+                "--max-gap any",
+            )
             if shown and not (chain and chain[-1]["epochs"] == shown["epochs"]):
                 chain.append(shown)
 
@@ -94,23 +135,53 @@ class Auditor(Actor):
         """Returns what the file proves. A replica may have none to give, but one that it gives has to be valid."""
         users, node = self._net.users, random.choice(self._net.shards[shard])
         (users.home / file).unlink(missing_ok=True)
-        if users.attempt(f"smt-node light fetch {subject} {after} --out {file} --rpc {node.url}").returncode:
+        if users.attempt(
+            f"smt-node light fetch {subject} {after} --out {file} --rpc {node.url}"
+        ).returncode:
             return None
         return json.loads(users.run(f"smt-node light verify {file} {after} {flags} --json"))
 
     def _has_reached(self, epochs):
         self.step()
-        return all(chain and int(chain[-1]["account"]["epoch"]) >= epoch for chain, epoch in zip(self._chains, epochs))
+        return all(
+            chain and int(chain[-1]["account"]["epoch"]) >= epoch
+            for chain, epoch in zip(self._chains, epochs)
+        )
 
     def verdicts(self):
         net, customers, last = self._net, self._customers, self._customers.payments[-1]
-        until("a proof covers the last payment", lambda: self._has_reached(customers.last_epochs), 10, seconds=PROOF_SECONDS)
+        until(
+            "a proof covers the last payment",
+            lambda: self._has_reached(customers.last_epochs),
+            10,
+            seconds=PROOF_SECONDS,
+        )
         proven = [int(chain[-1]["account"]["balance"]) for chain in self._chains]
-        yield same("a proof shows each wallet's last balance", customers.balances, proven, "accounts")
+        yield same(
+            "a proof shows each wallet's last balance", customers.balances, proven, "accounts"
+        )
         lengths = [len(chain) for chain in self._chains]
-        yield "in each shard, every proof continues the one before", min(lengths) > 1, f"chains of {', '.join(map(str, lengths))} proofs"
+        yield (
+            "in each shard, every proof continues the one before",
+            min(lengths) > 1,
+            f"chains of {', '.join(map(str, lengths))} proofs",
+        )
         shard = customers.addresses.index(last.payer)
-        shown = until("the last payment has a proof", lambda: self._fetch(shard, "payment.proof", f"--payment {last.id}"), 1)
-        yield "a proof shows the last payment", shown["payment"]["id"] == last.id, f"a file of {shown['bytes']:,} bytes"
-        (net.users.home / "false.proof").write_bytes(flipped((net.users.home / "payment.proof").read_bytes()))
-        yield "control: a proof with a flipped bit is refused", net.users.attempt("smt-node light verify false.proof").returncode != 0, ""
+        shown = until(
+            "the last payment has a proof",
+            lambda: self._fetch(shard, "payment.proof", f"--payment {last.id}"),
+            1,
+        )
+        yield (
+            "a proof shows the last payment",
+            shown["payment"]["id"] == last.id,
+            f"a file of {shown['bytes']:,} bytes",
+        )
+        (net.users.home / "false.proof").write_bytes(
+            flipped((net.users.home / "payment.proof").read_bytes())
+        )
+        yield (
+            "control: a proof with a flipped bit is refused",
+            net.users.attempt("smt-node light verify false.proof").returncode != 0,
+            "",
+        )

@@ -32,7 +32,11 @@ class Monitor(Actor):
         node, process = self._node, self._node.process
         if not (process and (metrics := node.metrics())):
             return
-        sample = {"at": round(self._clock(), 2), "process": process.pid, "disk": _disk_bytes(node.machine.home / node.state)}
+        sample = {
+            "at": round(self._clock(), 2),
+            "process": process.pid,
+            "disk": _disk_bytes(node.machine.home / node.state),
+        }
         sample |= {name: metrics[metric] for name, metric in METRICS.items() if metric in metrics}
         if len(self.samples) % 5 == 0 and (cut := node.call("smt_getGlobalCut")):
             sample["money"] = int(cut["supply"]) + int(cut["in_flight"]) - int(cut["early"])

@@ -6,7 +6,13 @@ SHARDS = range(3)
 EPOCH_MS = 1000
 #: One way between two machines.
 DELAY_MS, JITTER_MS = 20, 5
-LIMITS = {"units": 8192, "unit_price": 1000, "fee": 10, "fuel_per_second": 30_000_000, "bytes_per_second": 1 << 20}
+LIMITS = {
+    "units": 8192,
+    "unit_price": 1000,
+    "fee": 10,
+    "fuel_per_second": 30_000_000,
+    "bytes_per_second": 1 << 20,
+}
 #: What each application and each developer spends on gas, and the gas a second that an application spends on its callers. No run reaches them.
 GAS_AMOUNT, GAS_RATE = 100_000_000, LIMITS["fuel_per_second"]
 

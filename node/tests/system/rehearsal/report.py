@@ -34,32 +34,61 @@ class Report:
 
     def add_waits(self, actors):
         steps = {actor.name: actor.step_seconds for actor in actors if actor.step_seconds}
-        rows = [(name, len(times), f"{statistics.median(times):.2f}", f"{max(times):.1f}") for name, times in steps.items()]
+        rows = [
+            (name, len(times), f"{statistics.median(times):.2f}", f"{max(times):.1f}")
+            for name, times in steps.items()
+        ]
         text = "A step is one payment, message, job, game or move. Its time includes the client's search for a replica that works."
-        self._sections += ["## What users waited", text, _table(("user", "steps", "median, s", "longest, s"), rows)]
+        self._sections += [
+            "## What users waited",
+            text,
+            _table(("user", "steps", "median, s", "longest, s"), rows),
+        ]
 
     def add_usage(self, nodes, seconds):
         def peaks(samples, what):
-            return ", ".join(str(int(max(health.values(part, what), default=0)) >> 20) for part in health.quarters(samples, seconds))
+            return ", ".join(
+                str(int(max(health.values(part, what), default=0)) >> 20)
+                for part in health.quarters(samples, seconds)
+            )
 
         def usage(samples):
-            return peaks(samples, "memory"), peaks(samples, "disk"), f"{health.cpu_seconds(samples) / seconds:.2f}"
+            return (
+                peaks(samples, "memory"),
+                peaks(samples, "disk"),
+                f"{health.cpu_seconds(samples) / seconds:.2f}",
+            )
 
         rows = [(name, *usage(samples)) for name, samples in nodes.items()]
         text = f"Sizes are the peak of each quarter, in MiB. The script with its users took {time.process_time() / seconds:.2f} cores."
-        self._sections += ["## Memory, disk and CPU", text, _table(("node", "memory", "disk", "cores"), rows)]
+        self._sections += [
+            "## Memory, disk and CPU",
+            text,
+            _table(("node", "memory", "disk", "cores"), rows),
+        ]
 
     def text(self, seconds, version, previous):
         outcome = "passed" if self.has_passed else "failed"
-        too_short = " It was too short to judge growth." if seconds < health.GROWTH_SECONDS_MIN else ""
+        too_short = (
+            " It was too short to judge growth." if seconds < health.GROWTH_SECONDS_MIN else ""
+        )
         setting = [
             ("program", f"`{version}`, upgraded from {f'`{previous}`' if previous else 'itself'}"),
-            ("machine", f"{len(os.sched_getaffinity(0))} cores for all nodes, the prover, the users and the attackers"),
-            ("network", f"3 shards of 3 replicas; epochs of {plan.EPOCH_MS} ms, of which {plan.retained_epochs(seconds)} are kept"),
+            (
+                "machine",
+                f"{len(os.sched_getaffinity(0))} cores for all nodes, the prover, the users and the attackers",
+            ),
+            (
+                "network",
+                f"3 shards of 3 replicas; epochs of {plan.EPOCH_MS} ms, of which {plan.retained_epochs(seconds)} are kept",
+            ),
             ("delay", f"{plan.DELAY_MS} to {plan.DELAY_MS + plan.JITTER_MS} ms each way"),
             ("limits", ", ".join(f"`{name}` {value:,}" for name, value in plan.LIMITS.items())),
             ("payments", f"{plan.PAYMENTS_PER_SECOND} a second in each shard"),
-            ("attacks", f"on shard {plan.ATTACKED_SHARD}, with requests at 1/{plan.ATTACKS_SLOWER} of the rate of `scripts/bench hostile`"),
+            (
+                "attacks",
+                f"on shard {plan.ATTACKED_SHARD}, with requests at 1/{plan.ATTACKS_SLOWER} of the rate of `scripts/bench hostile`",
+            ),
             ("faults", f"a kill, a cut or a wrong clock lasts {plan.fault_seconds(seconds)} s"),
         ]
         parts = [
@@ -67,7 +96,10 @@ class Report:
             f"**A rehearsal of {seconds // 60} minutes {outcome}** on {datetime.date.today()}.{too_short}",
             _table(("what", "in this run"), setting),
             "## Checks",
-            _table(("promise", "verdict", "seen"), [(promise, WORDS[holds], seen) for promise, holds, seen in self._verdicts]),
+            _table(
+                ("promise", "verdict", "seen"),
+                [(promise, WORDS[holds], seen) for promise, holds, seen in self._verdicts],
+            ),
             "## Faults",
             _table(("second", "fault", "seconds until all nodes were ready"), self.faults),
         ]
@@ -75,5 +107,8 @@ class Report:
 
 
 def _table(head, rows):
-    cells = ([" ".join(str(cell).replace("|", "/").split()) for cell in row] for row in [head, ["---"] * len(head), *rows])
+    cells = (
+        [" ".join(str(cell).replace("|", "/").split()) for cell in row]
+        for row in [head, ["---"] * len(head), *rows]
+    )
     return "\n".join(f"| {' | '.join(row)} |" for row in cells)

@@ -10,14 +10,38 @@ SEATS = ["0-0", "0-1", "1-0", "2-0"]
 
 
 def healthy(at):
-    counters = {"cuts": at, "operations": 5 * at, "payments": 10 * at, "fuel": 30e6 * at, "bytes": at}
-    return {"at": at, "process": 1, "memory": 1000, "cache": 0, "disk": 1000 + at % 400, "money": SUPPLY, "convictions": 0, **counters}
+    counters = {
+        "cuts": at,
+        "operations": 5 * at,
+        "payments": 10 * at,
+        "fuel": 30e6 * at,
+        "bytes": at,
+    }
+    return {
+        "at": at,
+        "process": 1,
+        "memory": 1000,
+        "cache": 0,
+        "disk": 1000 + at % 400,
+        "money": SUPPLY,
+        "convictions": 0,
+        **counters,
+    }
 
 
 def failures(seats, flaw, outages=()):
     """`flaw` gives the changes to the samples of the seats that begin with `seats`."""
-    nodes = {seat: [healthy(at) | (flaw(at) if seat.startswith(seats) else {}) for at in range(0, HOUR, 3)] for seat in SEATS}
-    return [promise for promise, holds, _ in health.verdicts(nodes, HOUR, outages, BOUNDS, SUPPLY) if not holds]
+    nodes = {
+        seat: [
+            healthy(at) | (flaw(at) if seat.startswith(seats) else {}) for at in range(0, HOUR, 3)
+        ]
+        for seat in SEATS
+    }
+    return [
+        promise
+        for promise, holds, _ in health.verdicts(nodes, HOUR, outages, BOUNDS, SUPPLY)
+        if not holds
+    ]
 
 
 def resting(kind, start, end):
@@ -43,18 +67,25 @@ class Checks(unittest.TestCase):
 
     def test_one_replica_may_rest_and_the_cache_may_fill(self):
         self.assertEqual(failures("0-0", resting("cuts", 300, 400)), [])
-        self.assertEqual(failures("0-0", lambda at: {"memory": 1000 + at / 10, "cache": at / 10}), [])
+        self.assertEqual(
+            failures("0-0", lambda at: {"memory": 1000 + at / 10, "cache": at / 10}), []
+        )
 
     def test_a_compaction_is_no_growth_and_hides_none(self):
         self.assertEqual(failures("1-0", lambda at: {"disk": 2000} if at == 3000 else {}), [])
-        self.assertEqual(len(failures("1-0", lambda at: {"disk": 5000 if at == 2100 else 1000 + at})), 1)
+        self.assertEqual(
+            len(failures("1-0", lambda at: {"disk": 5000 if at == 2100 else 1000 + at})), 1
+        )
 
     def test_an_outage_excuses_only_its_own_time(self):
         self.assertEqual(failures("0", resting("operations", 300, 330), [(301, 322)]), [])
         self.assertEqual(len(failures("0", resting("operations", 300, 330), [(301, 315)])), 1)
 
     def test_catching_up_is_no_progress(self):
-        stuck, late = [healthy(100) | {"at": at} for at in range(20)], [healthy(at) for at in range(20)]
+        stuck, late = (
+            [healthy(100) | {"at": at} for at in range(20)],
+            [healthy(at) for at in range(20)],
+        )
         for kind in ("payments", "operations", "cuts"):
             self.assertEqual(list(health.progress([stuck, late], kind)), [])
 

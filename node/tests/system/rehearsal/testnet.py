@@ -34,19 +34,31 @@ def book_command(words):
 
 class Testnet:
     def __init__(self, stack, options):
-        self.options, self.program, self.bench = options, options.release / "bin/smt-node", shlex.quote(str(options.bench))
+        self.options, self.program, self.bench = (
+            options,
+            options.release / "bin/smt-node",
+            shlex.quote(str(options.bench)),
+        )
         names = [*plan.OPERATORS, "attackers"]
-        *self.operators, self.attackers = (Machine(stack, options.work / name, number) for number, name in enumerate(names))
+        *self.operators, self.attackers = (
+            Machine(stack, options.work / name, number) for number, name in enumerate(names)
+        )
         self.users = Machine(stack, options.work / "users")
         self.users.install(self.program)
         links = f"--nodes {len(names)} --delay-ms {plan.DELAY_MS} --jitter-ms {plan.JITTER_MS} --mtu 9000"
-        self.users.spawn("shaper", f"{shlex.quote(str(ROOT / 'benches/shaper'))} {links} --router {self.bench}", ready="ready")
+        self.users.spawn(
+            "shaper",
+            f"{shlex.quote(str(ROOT / 'benches/shaper'))} {links} --router {self.bench}",
+            ready="ready",
+        )
 
     def found(self, accounts):
         """Funds the accounts, and starts all nodes."""
         for operator in self.operators:
             operator.install(self.options.previous or self.program)
-            operator.run(f"name={operator.name} address={operator.host}:9400; {book_command('genesis operator')}")
+            operator.run(
+                f"name={operator.name} address={operator.host}:9400; {book_command('genesis operator')}"
+            )
             self.send(operator, f"{operator.name}.operator")
         self._describe(self.operators[0], accounts)
         summaries = [operator.run(book_command("genesis build")) for operator in self.operators]
@@ -54,9 +66,14 @@ class Testnet:
         if others:
             raise RuntimeError("the operators have built different genesis files")
         self.supply = int(find(r"^money +(\d+)", summaries[0]))
-        self.bounds = {what: _bytes(find(rf"(\d+ [MG])iB of {what}", summaries[0])) for what in ("memory", "disk")}
+        self.bounds = {
+            what: _bytes(find(rf"(\d+ [MG])iB of {what}", summaries[0]))
+            for what in ("memory", "disk")
+        }
         self._start()
-        self.users.run(f"smt-node network add aurora {self.follower.url} --genesis-hash {self.genesis}")
+        self.users.run(
+            f"smt-node network add aurora {self.follower.url} --genesis-hash {self.genesis}"
+        )
 
     def send(self, sender, file):
         for other in set(self.operators) - {sender}:
@@ -73,7 +90,9 @@ class Testnet:
         faucet = find(r"^address +(\w+)", coordinator.run(book_command("faucet new")))
         if self.options.keys:
             for name in ("proof.vk", "proving-keys"):
-                (coordinator.home / name).symlink_to((self.options.keys / name).resolve(strict=True))
+                (coordinator.home / name).symlink_to(
+                    (self.options.keys / name).resolve(strict=True)
+                )
         else:
             coordinator.run(book_command("zk setup"))
         lines = [from_the_book(r"```toml\n([^`]*)").replace("smttest1…", faucet)]
@@ -87,20 +106,31 @@ class Testnet:
         coordinator, run = self.operators[0], from_the_book(r'run\(\) \{ (.*) "\$@"')
         self.shards, self.bootnodes = [[] for _ in plan.SHARDS], {}
         for seat in tomllib.loads((coordinator.home / "net/network.toml").read_text())["replica"]:
-            name, machine = f"{seat['shard']}-{seat['replica']}", self.operators[plan.OPERATORS.index(seat["operator"])]
+            name, machine = (
+                f"{seat['shard']}-{seat['replica']}",
+                self.operators[plan.OPERATORS.index(seat["operator"])],
+            )
             port = int(find(r":(\d+)", seat["rpc"]))
-            self.shards[int(seat["shard"])].append(Node(name, machine, f"{run} --keys keys/{seat['keys']}", f"state/{name}", port))
+            self.shards[int(seat["shard"])].append(
+                Node(name, machine, f"{run} --keys keys/{seat['keys']}", f"state/{name}", port)
+            )
             self.bootnodes[name] = f"{seat['multiaddr']}/p2p/{seat['peer_id']}"
         flags = from_the_book(r"\$ run (--faucet-key .*) --state")
         self.follower = Node("faucet", coordinator, f"{run} {flags}", "state/faucet", 9500)
         self.replicas = [node for shard in self.shards for node in shard]
         self.nodes = [*self.replicas, self.follower]
         # All users share one address, and all attackers another. With a rate limit, the attack on getters would silence the others.
-        settings = {"SMT_RPC_CONNECTIONS_PER_ADDRESS_MAX": "256", "SMT_RPC_RATE_PER_S": "0", "SMT_LOG": "info"}
+        settings = {
+            "SMT_RPC_CONNECTIONS_PER_ADDRESS_MAX": "256",
+            "SMT_RPC_RATE_PER_S": "0",
+            "SMT_LOG": "info",
+        }
         # The kernel fills up the huge pages of one process after another, for hours. That would look like growth with traffic.
         settings["MIMALLOC_ALLOW_THP"] = "0"
         for operator in self.operators:
-            operator.env |= settings | {"SMT_RETAIN_EPOCHS": str(plan.retained_epochs(self.options.seconds))}
+            operator.env |= settings | {
+                "SMT_RETAIN_EPOCHS": str(plan.retained_epochs(self.options.seconds))
+            }
         for node in self.replicas:
             node.admin(from_the_book(r"smt-node (init --first-start) --state"))
         for node in self.nodes:

@@ -26,13 +26,18 @@ def python(_home, job):
     try:
         with Connection(job["endpoints"], genesis=job["genesis"]) as connection:
             wallet = Wallet(connection, Key(job["secret"]), job["folder"])
-            return [connection.verify_receipt(job["receipt"]).id, wallet.pay(job["payee"], 7, idempotency_key=job["key"]).id]
+            return [
+                connection.verify_receipt(job["receipt"]).id,
+                wallet.pay(job["payee"], 7, idempotency_key=job["key"]).id,
+            ]
     except SmtError as error:
         raise Failed(error) from error
 
 
 def typescript(home, job):
-    return home.execute(["node", "--experimental-websocket", HERE / "client.mjs", json.dumps(job)]).split()
+    return home.execute(
+        ["node", "--experimental-websocket", HERE / "client.mjs", json.dumps(job)]
+    ).split()
 
 
 def rust(home, job):

@@ -49,17 +49,26 @@ class Home:
             "retain_bytes": 1 << 34,
             "disk_reserve_mib": 64,
         }
-        self.write(f"settings/{name}.toml", "".join(f"{key} = {json.dumps(value)}\n" for key, value in (settings | more).items()))
+        self.write(
+            f"settings/{name}.toml",
+            "".join(f"{key} = {json.dumps(value)}\n" for key, value in (settings | more).items()),
+        )
 
     def url(self, name):
         return "http://" + tomllib.loads((self / f"settings/{name}.toml").read_text())["rpc_addr"]
 
     def start(self, *patterns):
         """Starts the nodes with these names, and waits until they are ready."""
-        names = [file.stem for pattern in patterns for file in self.folder.glob(f"settings/{pattern}.toml")]
+        names = [
+            file.stem
+            for pattern in patterns
+            for file in self.folder.glob(f"settings/{pattern}.toml")
+        ]
         for name in names:
             words = ["run", "--config", f"settings/{name}.toml"]
-            self.nodes[name] = launcher.start(*words, log=self / f"{name}.log", cwd=self.folder, env=self.env)
+            self.nodes[name] = launcher.start(
+                *words, log=self / f"{name}.log", cwd=self.folder, env=self.env
+            )
         for name in names:
             launcher.eventually(lambda: self.check_ready(name))
 

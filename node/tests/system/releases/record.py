@@ -32,14 +32,28 @@ class Recording:
         self.facts["answers"] |= {line: self.home.ask(line) for line in lines}
 
     def set_the_clock_back(self):
-        self.home.execute(["cc", "-shared", "-fPIC", "-o", "clock.so", ROOT / "node/tests/all/support/wrongclock.c"])
-        self.home.env |= {"LD_PRELOAD": str(self.home / "clock.so"), "WRONGCLOCK_S": str(BEGIN - int(time.time()))}
+        self.home.execute(
+            [
+                "cc",
+                "-shared",
+                "-fPIC",
+                "-o",
+                "clock.so",
+                ROOT / "node/tests/all/support/wrongclock.c",
+            ]
+        )
+        self.home.env |= {
+            "LD_PRELOAD": str(self.home / "clock.so"),
+            "WRONGCLOCK_S": str(BEGIN - int(time.time())),
+        }
 
     def make_keys(self):
         home = self.home
         home.write("passphrase", "grüne Wiese, blauer Himmel\n")
         for shard, name in enumerate(["alice", "bob"]):
-            self.facts[name] = home.ask(f"wallet new --name {name} --shard {shard} --phrase-out {name}.phrase")["address"]
+            self.facts[name] = home.ask(
+                f"wallet new --name {name} --shard {shard} --phrase-out {name}.phrase"
+            )["address"]
         for name in ["owner", *clients.LANGUAGES]:
             key = Key.make()
             home.write(f"{name}.key", key.export())
@@ -55,7 +69,9 @@ class Recording:
         faucet = re.search(r"smttest1\w+", home.run("faucet new --out faucet.key"))[0]
         home.configure("aurora-faucet", "aurora", 19510, faucet_key="faucet.key")
         # Making a key takes minutes, so this one is from the genesis of another test.
-        other = json.loads((ROOT / "node/explorer/test/own-key.json").read_text())["smt_getGenesis"]["result"]
+        other = json.loads((ROOT / "node/explorer/test/own-key.json").read_text())[
+            "smt_getGenesis"
+        ]["result"]
         (home / "proof.vk").write_bytes(bytes.fromhex(other["file"])[6:302])
         description = [
             'name = "aurora"\nkind = "test"\nshards = 1\nreplicas = 3\nverifying_key = "proof.vk"',
@@ -63,9 +79,13 @@ class Recording:
             f'faucet = {{ account = "{faucet}", balance = 1_000_000_000_000 }}\n',
         ]
         home.write("aurora.toml", "\n".join(description))
-        self.facts["aurora"] = re.search("[0-9a-f]{64}", home.run("genesis build aurora.toml --out aurora"))[0]
+        self.facts["aurora"] = re.search(
+            "[0-9a-f]{64}", home.run("genesis build aurora.toml --out aurora")
+        )[0]
         home.start("aurora-*")
-        home.run(f"network add aurora {home.url('aurora-faucet')} --genesis-hash {self.facts['aurora']}")
+        home.run(
+            f"network add aurora {home.url('aurora-faucet')} --genesis-hash {self.facts['aurora']}"
+        )
         home.run("wallet faucet alice --network aurora")
         self.note("wallet balance alice --network aurora")
         home.kill_all()
@@ -73,16 +93,25 @@ class Recording:
     def start_three_shards(self):
         """A development network, because its proving keys can be derived instead of kept."""
         home = self.home
-        accounts = " ".join(f"--account {self.facts[name]}=1000000" for name in ["alice", "owner", *clients.LANGUAGES])
-        made = home.run(f"genesis --out net --seed 1 --public-limits --fee 1 --unit-price 100 --host {home.host} --base-port 19400 {accounts}")
+        accounts = " ".join(
+            f"--account {self.facts[name]}=1000000"
+            for name in ["alice", "owner", *clients.LANGUAGES]
+        )
+        made = home.run(
+            f"genesis --out net --seed 1 --public-limits --fee 1 --unit-price 100 --host {home.host} --base-port 19400 {accounts}"
+        )
         self.facts["genesis"] = re.search("[0-9a-f]{64}", made)[0]
         for index, keys in enumerate(sorted(home.folder.glob("net/keys/?-?.key"))):
             archive = {"archive": "archive"} if keys.stem == "0-0" else {}
-            home.configure(keys.stem, "net", 19400 + 2 * index, keys=f"net/keys/{keys.name}", **archive)
+            home.configure(
+                keys.stem, "net", 19400 + 2 * index, keys=f"net/keys/{keys.name}", **archive
+            )
             home.run(f"init --first-start --state state/{keys.stem}")
         home.run("init --state state/follower")
         home.start("?-?")
-        home.run(f"network add net {home.url('0-0')} --genesis-hash {self.facts['genesis']} --default")
+        home.run(
+            f"network add net {home.url('0-0')} --genesis-hash {self.facts['genesis']} --default"
+        )
 
     def change_a_seat(self):
         """Stores, snapshot and receipt then contain a hand-over."""
@@ -105,10 +134,15 @@ class Recording:
         home, facts = self.home, self.facts
         for name in ["jobs", "trader"]:
             shutil.copy(self.programs / f"{name}.wasm", home.folder)
-            facts[name] = home.ask(f"object publish {name}.wasm --yes --key-file owner.key")["object"]
+            facts[name] = home.ask(f"object publish {name}.wasm --yes --key-file owner.key")[
+                "object"
+            ]
         added = home.ask(f"object call {facts['jobs']} add 0 5 3 --key-file owner.key")
         facts["replay"] = home.ask(f"object replay {facts['jobs']} {added['ordinal']}")
-        for call in [f"{facts['jobs']} remove 2", f"{facts['trader']} plan {(BEGIN + DAY) * 1000} 1 0"]:
+        for call in [
+            f"{facts['jobs']} remove 2",
+            f"{facts['trader']} plan {(BEGIN + DAY) * 1000} 1 0",
+        ]:
             home.run(f"object call {call} --key-file owner.key")
         home.run(f"wallet send --key-file owner.key --to {facts['trader']} --amount 100")
         self.note(f"object state {facts['jobs']}", f"object logs {facts['jobs']} --since 0 --once")
@@ -118,13 +152,17 @@ class Recording:
         home.run("wallet pool create --yes --key-file owner.key")
         home.run("wallet shield --from alice --amount 1000")
         self.facts["private"] = home.run("wallet private address --from bob").strip()
-        home.run(f"wallet send --from alice --to {self.facts['private']} --amount 250 --idempotency-key lunch")
+        home.run(
+            f"wallet send --from alice --to {self.facts['private']} --amount 250 --idempotency-key lunch"
+        )
         home.run("wallet private viewing-key --from bob --out bob.view")
         self.note("wallet private history --viewing-key bob.view")
 
     def pay(self):
         home, facts = self.home, self.facts
-        payment = home.ask(f"wallet send --from alice --to {facts['bob']} --amount 250 --memo tea --idempotency-key old")
+        payment = home.ask(
+            f"wallet send --from alice --to {facts['bob']} --amount 250 --memo tea --idempotency-key old"
+        )
         facts["payment"] = payment["id"]
         home.run(f"wallet receipt {payment['id']} --out receipt")
         for language in clients.LANGUAGES:
@@ -135,9 +173,16 @@ class Recording:
 
     def prove(self):
         home, facts = self.home, self.facts
-        home.run(f"prove --rpc {home.url('0-0')} --circuits {shlex.quote(str(self.circuits))} --threads 0 --count 1", timeout=None)
+        home.run(
+            f"prove --rpc {home.url('0-0')} --circuits {shlex.quote(str(self.circuits))} --threads 0 --count 1",
+            timeout=None,
+        )
         key = home.ask(f"object state {facts['jobs']}")[0]["key"]
-        subjects = {"account": "bob", "payment": facts["payment"], "object": f"{facts['jobs']} --key-hex {key}"}
+        subjects = {
+            "account": "bob",
+            "payment": facts["payment"],
+            "object": f"{facts['jobs']} --key-hex {key}",
+        }
         for kind, subject in subjects.items():
             eventually(lambda: home.run(f"light fetch --{kind} {subject} --out {kind}.proof"))
             self.note(f"light verify {kind}.proof")
@@ -145,17 +190,35 @@ class Recording:
     def stop(self):
         """Replica 0 of each shard stops cleanly, and the others crash."""
         home = self.home
-        self.note("wallet balance", "wallet history alice", "wallet history bob", f"wallet receipt {self.facts['payment']}")
+        self.note(
+            "wallet balance",
+            "wallet history alice",
+            "wallet history bob",
+            f"wallet receipt {self.facts['payment']}",
+        )
         for shard in range(3):
             home.stop(f"{shard}-0")
         home.kill_all()
-        home.run("snapshot export snapshot --genesis net/genesis.bin --state state/0-0 --keys net/keys/0-0.key")
+        home.run(
+            "snapshot export snapshot --genesis net/genesis.bin --state state/0-0 --keys net/keys/0-0.key"
+        )
         pinned = f"--genesis-hash {self.facts['genesis']}"
         home.run(f"archive statement archive {self.facts['alice']} --out statement {pinned}")
         self.note(f"archive verify-statement statement {pinned}")
         home.write("facts.json", json.dumps(self.facts, indent=1))
 
-    STEPS = [set_the_clock_back, make_keys, found_a_test_network, start_three_shards, change_a_seat, use_objects, pay_privately, pay, prove, stop]
+    STEPS = [
+        set_the_clock_back,
+        make_keys,
+        found_a_test_network,
+        start_three_shards,
+        change_a_seat,
+        use_objects,
+        pay_privately,
+        pay,
+        prove,
+        stop,
+    ]
 
 
 def kept(entry):
@@ -171,7 +234,9 @@ def main(programs, circuits):
         home = Home(folder)
         archive = HERE / f"{home.run('--version').split()[1]}.tar.xz"
         if archive.exists():
-            sys.exit(f"{archive} exists, and a release's data never changes. Raise the version in Cargo.toml first.")
+            sys.exit(
+                f"{archive} exists, and a release's data never changes. Raise the version in Cargo.toml first."
+            )
         recording = Recording(home, programs, circuits)
         try:
             for step in Recording.STEPS:

@@ -61,7 +61,9 @@ class Release:
 
     def test_archive_continues_and_verifies(self):
         pinned = f"archive --genesis-hash {self.facts['genesis']}"
-        eventually(lambda: self.assertNotRegex(self.home.run(f"archive verify {pinned}"), " to 2020-"))
+        eventually(
+            lambda: self.assertNotRegex(self.home.run(f"archive verify {pinned}"), " to 2020-")
+        )
         self.assertIn(self.facts["payment"], self.home.run(f"archive export payments {pinned}"))
 
     def test_balances_histories_entries_receipts_and_proofs_are_as_recorded(self):
@@ -72,23 +74,33 @@ class Release:
     def test_clients_verify_the_receipt_and_continue_their_journals(self):
         for language, payment in self.facts["payments"].items():
             with self.subTest(language):
-                self.assertEqual(clients.use(self.home, self.facts, language, "old"), [self.facts["payment"], payment])
+                self.assertEqual(
+                    clients.use(self.home, self.facts, language, "old"),
+                    [self.facts["payment"], payment],
+                )
                 self.assertNotIn(payment, clients.use(self.home, self.facts, language, "new"))
 
     def test_founding_files_give_the_same_genesis_and_its_faucet_pays(self):
-        self.home.run(f"genesis build aurora.toml --out again --genesis-hash {self.facts['aurora']}")
+        self.home.run(
+            f"genesis build aurora.toml --out again --genesis-hash {self.facts['aurora']}"
+        )
         before = self.balance("alice", "--network aurora")
         self.home.run("wallet faucet alice --network aurora")
         eventually(lambda: self.assertEqual(self.balance("alice", "--network aurora"), 2 * before))
 
     def test_old_notes_are_spent_and_a_private_payment_is_not_repeated(self):
         for key, amount in [("lunch", 250), ("dinner", 30)]:
-            self.home.run(f"wallet send --from alice --to {self.facts['private']} --amount {amount} --idempotency-key {key} --timeout 100")
+            self.home.run(
+                f"wallet send --from alice --to {self.facts['private']} --amount {amount} --idempotency-key {key} --timeout 100"
+            )
         self.assertEqual(self.home.ask("wallet private balance --from bob")["balance"], "280")
 
     def test_object_continues_its_table_and_index(self):
         self.call(self.facts["jobs"], "add 5 6 0")
-        self.assertEqual(self.call(self.facts["jobs"], """best '{"limit": 9}' --confirmed""")["items"], [6, 5, 4, 3, 1])
+        self.assertEqual(
+            self.call(self.facts["jobs"], """best '{"limit": 9}' --confirmed""")["items"],
+            [6, 5, 4, 3, 1],
+        )
 
     def test_program_writes_the_same_bytes_for_the_same_fuel(self):
         fresh = self.home.ask("object publish jobs.wasm --yes --key-file rust.key")["object"]
@@ -109,14 +121,24 @@ class Release:
     def test_scheduled_call_runs_after_the_pause(self):
         # The object got 100 and paid half back, with a fee of 1.
         counts = [{"held": "50", "planned": 1, "rung": 1, "faults": 0}, "49"]
-        eventually(lambda: self.assert_includes(self.call(self.facts["trader"], "counts"), counts, "counts"))
+        eventually(
+            lambda: self.assert_includes(
+                self.call(self.facts["trader"], "counts"), counts, "counts"
+            )
+        )
 
     def test_snapshot_starts_a_follower(self):
-        self.home.run("snapshot import snapshot --genesis net/genesis.bin --state state/follower --follow 0")
+        self.home.run(
+            "snapshot import snapshot --genesis net/genesis.bin --state state/follower --follow 0"
+        )
         self.home.run("db check --state state/follower --genesis net/genesis.bin")
         self.home.configure("follower", "net", 19430, follow="0")
         self.home.start("follower")
-        eventually(lambda: self.assertEqual(self.balance("alice", f"--rpc {self.home.url('follower')}"), self.balance("alice")))
+        eventually(
+            lambda: self.assertEqual(
+                self.balance("alice", f"--rpc {self.home.url('follower')}"), self.balance("alice")
+            )
+        )
 
     def test_wallet_keeps_its_keys_and_pays_once(self):
         home, facts = self.home, self.facts
@@ -124,14 +146,20 @@ class Release:
         self.assertEqual(home.ask(f"{send} old")["id"], facts["payment"])
         self.assertNotEqual(home.ask(f"{send} new")["id"], facts["payment"])
         home.run("wallet submit signed --wait credited")
-        recovered = home.ask("wallet recover --wallet-dir recovered --phrase-file bob.phrase --kind development")
+        recovered = home.ask(
+            "wallet recover --wallet-dir recovered --phrase-file bob.phrase --kind development"
+        )
         self.assertEqual(recovered["address"], facts["bob"])
 
     def test_seats_keep_their_votes(self):
         self.home.run("seat approve spare.request --state state/0-0")
         for shard in range(3):
             status = f"seat status --state state/{shard}-0"
-            eventually(lambda: self.assertEqual(len(re.findall(r"(?m)^ *seat .* votes", self.home.run(status))), 3))
+            eventually(
+                lambda: self.assertEqual(
+                    len(re.findall(r"(?m)^ *seat .* votes", self.home.run(status))), 3
+                )
+            )
 
     @contextlib.contextmanager
     def changed(self, pattern, old, new):
@@ -150,9 +178,21 @@ class Release:
         numbered = rb'"version": ?\d+', b'"version": 99, "novel": true'
         run = "run --config settings/0-0.toml --state state/follower"
         for pattern, change, line in [
-            ("stopped/store/VERSION", (rb"version \d+", b"version 99"), "db check --state stopped --genesis net/genesis.bin"),
-            ("snapshot", (rb"\d+", b"99"), "snapshot import snapshot --genesis net/genesis.bin --state unused --follow 0"),
-            ("statement", (rb"\d+", b"99"), f"archive verify-statement statement --genesis-hash {self.facts['genesis']}"),
+            (
+                "stopped/store/VERSION",
+                (rb"version \d+", b"version 99"),
+                "db check --state stopped --genesis net/genesis.bin",
+            ),
+            (
+                "snapshot",
+                (rb"\d+", b"99"),
+                "snapshot import snapshot --genesis net/genesis.bin --state unused --follow 0",
+            ),
+            (
+                "statement",
+                (rb"\d+", b"99"),
+                f"archive verify-statement statement --genesis-hash {self.facts['genesis']}",
+            ),
             ("account.proof", (b".", bytes([99])), "light verify account.proof"),
             ("net/network.toml", toml, run),
             ("net/keys/0-0.key", toml, run),
@@ -165,7 +205,10 @@ class Release:
         ]:
             with self.subTest(pattern), self.changed(pattern, *change):
                 self.assertRaisesRegex(Failed, "version 99.*newer release", self.home.run, line)
-        for file, line in [("net/genesis.bin", "genesis show net"), ("receipt", "receipt verify receipt")]:
+        for file, line in [
+            ("net/genesis.bin", "genesis show net"),
+            ("receipt", "receipt verify receipt"),
+        ]:
             with self.subTest(file), self.changed(file, rb"\Z", b"novel"):
                 self.assertRaisesRegex(Failed, "newer release", self.home.run, line)
 
@@ -178,10 +221,17 @@ class Release:
         with self.changed("journals/rust/**/pin.json", rb".*", b'{"version": 99}'):
             for language in clients.LANGUAGES:
                 with self.subTest(language):
-                    self.assertRaisesRegex(Failed, "version 99", clients.use, self.home, self.facts, language, "old")
+                    self.assertRaisesRegex(
+                        Failed, "version 99", clients.use, self.home, self.facts, language, "old"
+                    )
 
 
 ARCHIVES = sorted(HERE.glob("*.tar.xz"))
 assert ARCHIVES, "there is no archive"
 # The test runner finds one class for each archive.
-globals().update({archive.name: type(archive.name, (Release, unittest.TestCase), {"archive": archive}) for archive in ARCHIVES})
+globals().update(
+    {
+        archive.name: type(archive.name, (Release, unittest.TestCase), {"archive": archive})
+        for archive in ARCHIVES
+    }
+)

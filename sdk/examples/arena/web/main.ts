@@ -18,19 +18,27 @@ let target = camera;
 let isSteering = false;
 
 const playback = new Playback();
-const sight = new Sight(arena, (frame) => {
-  playback.add(frame);
-  const own = ownBlobs(frame.blobs);
-  if (!own) return;
-  seenAt = performance.now();
-  sight.moveTo(own.centre);
-  element("#mass").textContent = String(own.mass);
-}, report);
+const sight = new Sight(
+  arena,
+  (frame) => {
+    playback.add(frame);
+    const own = ownBlobs(frame.blobs);
+    if (!own) return;
+    seenAt = performance.now();
+    sight.moveTo(own.centre);
+    element("#mass").textContent = String(own.mass);
+  },
+  report,
+);
 
 function ownBlobs(blobs: Frame["blobs"]) {
   const own = blobs.filter(({ player }) => player === me);
   const mean = (axis: 0 | 1) => own.reduce((sum, { at }) => sum + at[axis], 0) / own.length;
-  if (own.length > 0) return { centre: [mean(0), mean(1)] as Point, mass: own.reduce((sum, { mass }) => sum + mass, 0) };
+  if (own.length > 0)
+    return {
+      centre: [mean(0), mean(1)] as Point,
+      mass: own.reduce((sum, { mass }) => sum + mass, 0),
+    };
 }
 
 function setPlayer(player?: number) {
@@ -52,7 +60,8 @@ async function findPlayer() {
 /** Each call is an operation, so skip small changes, and do not let calls pile up on a slow connection. */
 async function steer(split = false) {
   const next: Point = [camera[0] + pointer[0], camera[1] + pointer[1]];
-  const isSmall = Math.hypot(next[0] - target[0], next[1] - target[1]) < 10 + Math.hypot(...pointer) / 4;
+  const isSmall =
+    Math.hypot(next[0] - target[0], next[1] - target[1]) < 10 + Math.hypot(...pointer) / 4;
   if (me === undefined || (!split && (isSmall || isSteering))) return;
   [target, isSteering] = [next, true];
   await arena.steer(target, split).catch(report);

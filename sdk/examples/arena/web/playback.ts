@@ -28,7 +28,11 @@ export class Playback {
     const mix = (old: number, next: number) => old + (next - old) * share;
     return to.blobs.map((blob) => {
       const old = from.blobs.find(({ id }) => id === blob.id) ?? blob;
-      return { ...blob, at: [mix(old.at[0], blob.at[0]), mix(old.at[1], blob.at[1])], mass: mix(old.mass, blob.mass) };
+      return {
+        ...blob,
+        at: [mix(old.at[0], blob.at[0]), mix(old.at[1], blob.at[1])],
+        mass: mix(old.mass, blob.mass),
+      };
     });
   }
 }

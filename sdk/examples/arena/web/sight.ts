@@ -30,7 +30,9 @@ export class Sight {
   private watchBlobs(cell: Point) {
     const stop = this.arena.near(cell).watch((frame) => {
       // Older watches run until this one answers, so that crossing a border loses no frame.
-      this.frameWatches.splice(0, this.frameWatches.indexOf(stop)).forEach((stopOlder) => stopOlder());
+      this.frameWatches
+        .splice(0, this.frameWatches.indexOf(stop))
+        .forEach((stopOlder) => stopOlder());
       if (frame.tick === this.tick) return;
       this.tick = frame.tick;
       this.show(frame);
@@ -39,8 +41,11 @@ export class Sight {
   }
 
   private watchFood([column, row]: Point) {
-    const around = (index: number) => [index - 1, index, index + 1].filter((near) => near >= 0 && near < WORLD / CELL);
-    const wanted = new Map(around(column).flatMap((x) => around(row).map((y): [string, Point] => [`${x},${y}`, [x, y]])));
+    const around = (index: number) =>
+      [index - 1, index, index + 1].filter((near) => near >= 0 && near < WORLD / CELL);
+    const wanted = new Map(
+      around(column).flatMap((x) => around(row).map((y): [string, Point] => [`${x},${y}`, [x, y]])),
+    );
     for (const [name, stop] of this.foodWatches) {
       if (wanted.delete(name)) continue;
       stop();
@@ -48,7 +53,10 @@ export class Sight {
       this.food.delete(name);
     }
     for (const [name, cell] of wanted) {
-      this.foodWatches.set(name, this.arena.food(cell).watch((food) => this.food.set(name, food), this.failed));
+      this.foodWatches.set(
+        name,
+        this.arena.food(cell).watch((food) => this.food.set(name, food), this.failed),
+      );
     }
   }
 }

@@ -11,7 +11,8 @@ function App() {
   useEffect(() => void (onhashchange = () => setHash(location.hash)), []);
 
   const attempt = (call: Promise<unknown>) => call.then(() => setError(undefined), setError);
-  const open = async (form: FormData) => (location.hash = await lobby.openTable(String(form.get("name")), Number(form.get("seats"))));
+  const open = async (form: FormData) =>
+    (location.hash = await lobby.openTable(String(form.get("name")), Number(form.get("seats"))));
   // A link can name any object, so follow it only to a table that the lobby lists.
   const current = tables?.find(({ table }) => `#${table}` === hash)?.table;
 
@@ -19,12 +20,20 @@ function App() {
     <>
       <h1>Crazy Eights</h1>
       {error && <p role="alert">{error.message}</p>}
-      {current ? <Table key={current} address={current} attempt={attempt} /> : (
+      {current ? (
+        <Table key={current} address={current} attempt={attempt} />
+      ) : (
         <>
           <p>Match the suit or the rank. Eights are wild. The first empty hand wins.</p>
           <form className="row" action={(form) => attempt(open(form))}>
             <NameInput />
-            <select name="seats" aria-label="Seats">{[2, 3, 4, 5].map((seats) => <option key={seats} value={seats}>{seats} seats</option>)}</select>
+            <select name="seats" aria-label="Seats">
+              {[2, 3, 4, 5].map((seats) => (
+                <option key={seats} value={seats}>
+                  {seats} seats
+                </option>
+              ))}
+            </select>
             <button>Open a table</button>
           </form>
           <div className="row">

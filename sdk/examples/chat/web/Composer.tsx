@@ -6,7 +6,15 @@ import { chat, me } from "./session.js";
 /** Drafts have negative ids, which no stored message has. */
 let draftId = 0n;
 
-export function Composer({ channel, author, setTyping }: { channel: string; author: User; setTyping(isTyping: boolean): void }) {
+export function Composer({
+  channel,
+  author,
+  setTyping,
+}: {
+  channel: string;
+  author: User;
+  setTyping(isTyping: boolean): void;
+}) {
   const [text, setText] = useState("");
   const [error, setError] = useState<Error>();
   const { value: typing = [] } = useAnswerState(chat.typing(channel));
@@ -24,7 +32,11 @@ export function Composer({ channel, author, setTyping }: { channel: string; auth
     setError(undefined);
     try {
       const draft = { id: --draftId, channel, author, text, time: BigInt(Date.now()) };
-      await optimistic(chat.post(channel, text), (range) => chat.messages(channel, range), (items) => [draft, ...items]);
+      await optimistic(
+        chat.post(channel, text),
+        (range) => chat.messages(channel, range),
+        (items) => [draft, ...items],
+      );
     } catch (error) {
       setError(error as Error);
       setText((typed) => typed || text);
@@ -33,10 +45,18 @@ export function Composer({ channel, author, setTyping }: { channel: string; auth
 
   return (
     <form id="composer" onSubmit={send}>
-      <input aria-label="Message" placeholder={`Message #${channel}`} value={text} onChange={(event) => setText(event.target.value)} autoFocus required />
+      <input
+        aria-label="Message"
+        placeholder={`Message #${channel}`}
+        value={text}
+        onChange={(event) => setText(event.target.value)}
+        autoFocus
+        required
+      />
       <button>Send</button>
       <small role={error ? "alert" : "status"}>
-        {error?.message ?? (others.length > 0 && `${others.join(", ")} ${others.length > 1 ? "are" : "is"} typing…`)}
+        {error?.message ??
+          (others.length > 0 && `${others.join(", ")} ${others.length > 1 ? "are" : "is"} typing…`)}
       </small>
     </form>
   );

@@ -12,7 +12,10 @@ const MARGIN = 600;
 const clock = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
 
 export function Messages({ channel }: { channel: string }) {
-  const { items, more, hasMore, isLoading, error } = usePages((range) => chat.messages(channel, range), { size: PAGE });
+  const { items, more, hasMore, isLoading, error } = usePages(
+    (range) => chat.messages(channel, range),
+    { size: PAGE },
+  );
   const [skipped, setSkipped] = useState(0);
   const list = useRef<HTMLOListElement>(null);
   const anchor = useRef<{ row: Element; y: number }>(null);
@@ -35,7 +38,8 @@ export function Messages({ channel }: { channel: string }) {
     setSkipped(skipped + by);
   }
   useLayoutEffect(() => {
-    if (anchor.current) list.current!.scrollBy(0, anchor.current.row.getBoundingClientRect().y - anchor.current.y);
+    if (anchor.current)
+      list.current!.scrollBy(0, anchor.current.row.getBoundingClientRect().y - anchor.current.y);
   }, [skipped]);
 
   function jump() {
@@ -46,10 +50,18 @@ export function Messages({ channel }: { channel: string }) {
 
   return (
     <ol id="messages" ref={list} onScroll={fill} tabIndex={0} aria-label="Messages">
-      {skipped > 0 && <li id="jump"><button onClick={jump}>Jump to the newest</button></li>}
+      {skipped > 0 && (
+        <li id="jump">
+          <button onClick={jump}>Jump to the newest</button>
+        </li>
+      )}
       {error && <li role="alert">{error.message}</li>}
-      {items.slice(skipped, skipped + SHOWN).map((message) => <Row key={message.id} message={message} />)}
-      {!error && !hasMore && !hasOlder && !isLoading && <li className="quiet">This is the beginning of #{channel}.</li>}
+      {items.slice(skipped, skipped + SHOWN).map((message) => (
+        <Row key={message.id} message={message} />
+      ))}
+      {!error && !hasMore && !hasOlder && !isLoading && (
+        <li className="quiet">This is the beginning of #{channel}.</li>
+      )}
     </ol>
   );
 }

@@ -5,7 +5,11 @@ import { chat, me } from "./session.js";
 
 export function Avatar({ user }: { user: User }) {
   const background = `oklch(55% 0.15 ${parseInt(user.address.slice(-6), 36) % 360})`;
-  return <span className="avatar" style={{ background }} title={user.address} aria-hidden>{[...user.name][0]?.toUpperCase()}</span>;
+  return (
+    <span className="avatar" style={{ background }} title={user.address} aria-hidden>
+      {[...user.name][0]?.toUpperCase()}
+    </span>
+  );
 }
 
 export function Online() {
@@ -14,7 +18,12 @@ export function Online() {
     <>
       <h2>Online · {online.length}</h2>
       <ul id="online">
-        {online.map((user) => <li key={user.address}><Avatar user={user} />{user.name}</li>)}
+        {online.map((user) => (
+          <li key={user.address}>
+            <Avatar user={user} />
+            {user.name}
+          </li>
+        ))}
       </ul>
     </>
   );
@@ -23,13 +32,24 @@ export function Online() {
 export function Invite({ channel }: { channel: string }) {
   const { value: online = [] } = useAnswerState(chat.online());
   const [note, setNote] = useState("");
-  const invite = (user: string) => chat.invite(channel, user).then(() => setNote("Invited"), (error) => setNote(error.message));
+  const invite = (user: string) =>
+    chat.invite(channel, user).then(
+      () => setNote("Invited"),
+      (error) => setNote(error.message),
+    );
   return (
     <>
       <small role="status">{note}</small>
       <select aria-label="Invite" value="" onChange={(event) => invite(event.target.value)}>
         <option value="">Invite…</option>
-        {online.map(({ address, name }) => address !== me && <option key={address} value={address}>{name} ({address.slice(-6)})</option>)}
+        {online.map(
+          ({ address, name }) =>
+            address !== me && (
+              <option key={address} value={address}>
+                {name} ({address.slice(-6)})
+              </option>
+            ),
+        )}
       </select>
     </>
   );

@@ -24,8 +24,12 @@ function App() {
       <Sidebar user={user} current={channel} open={open} isOpen={isMenuOpen} />
       <main key={channel} onClickCapture={() => setMenuOpen(false)}>
         <header>
-          <button id="menu" aria-label="Channels" onClick={() => setMenuOpen(true)}>☰</button>
-          <h2># {channel} {isPrivate && <small>private</small>}</h2>
+          <button id="menu" aria-label="Channels" onClick={() => setMenuOpen(true)}>
+            ☰
+          </button>
+          <h2>
+            # {channel} {isPrivate && <small>private</small>}
+          </h2>
           {isPrivate && <Invite channel={channel} />}
         </header>
         <Messages channel={channel} />
@@ -35,4 +39,8 @@ function App() {
   );
 }
 
-createRoot(document.getElementById("root")!).render(<StrictMode><App /></StrictMode>);
+createRoot(document.getElementById("root")!).render(
+  <StrictMode>
+    <App />
+  </StrictMode>,
+);

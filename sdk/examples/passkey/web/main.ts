@@ -4,11 +4,17 @@ import { register, signIn } from "./passkey.js";
 
 const $ = (id: string) => document.getElementById(id) as HTMLInputElement;
 const { endpoints, genesis, object } = await (await fetch("./object.json")).json();
-const connection = new Connection(endpoints, { genesis, status: (isConnected) => void ($("offline").hidden = isConnected) });
+const connection = new Connection(endpoints, {
+  genesis,
+  status: (isConnected) => void ($("offline").hidden = isConnected),
+});
 
 const open = async (keyName: string) => {
   const key = await BrowserKey.open(keyName);
-  return { accounts: new Accounts(connection, object, key), device: key.address(addressPrefix(object)) };
+  return {
+    accounts: new Accounts(connection, object, key),
+    device: key.address(addressPrefix(object)),
+  };
 };
 type Session = Awaited<ReturnType<typeof open>>;
 
@@ -34,7 +40,11 @@ accounts.motto().watch((motto) => {
   $("motto").textContent = motto || "none yet";
 }, report);
 
-$("outside").onsubmit = handle(() => withNewKey(({ accounts }) => register(accounts, $("name").value)));
-$("sign-in").onclick = handle(() => withNewKey(({ accounts, device }) => signIn(accounts, object, device)));
+$("outside").onsubmit = handle(() =>
+  withNewKey(({ accounts }) => register(accounts, $("name").value)),
+);
+$("sign-in").onclick = handle(() =>
+  withNewKey(({ accounts, device }) => signIn(accounts, object, device)),
+);
 $("inside").onsubmit = handle(() => accounts.setMotto($("new-motto").value));
 $("sign-out").onclick = handle(() => accounts.signOutEverywhere());

@@ -19,15 +19,23 @@ export async function register(accounts: Accounts, name: string) {
     },
   })) as PublicKeyCredential;
   // The browser wraps the key in DER, and the point is at the end.
-  const key = bytes((passkey.response as AuthenticatorAttestationResponse).getPublicKey()!).slice(-65);
+  const key = bytes((passkey.response as AuthenticatorAttestationResponse).getPublicKey()!).slice(
+    -65,
+  );
   await accounts.register(bytes(passkey.rawId), key, location.origin);
 }
 
 /** Asks the user's passkey to approve the key `device` at this object. */
 export async function signIn(accounts: Accounts, object: string, device: string) {
-  const challenge = await crypto.subtle.digest("SHA-256", Uint8Array.from([...addressBytes(object), ...addressBytes(device)]));
-  const passkey = (await navigator.credentials.get({ publicKey: { challenge, userVerification: "required" } })) as PublicKeyCredential;
-  const { authenticatorData, clientDataJSON, signature } = passkey.response as AuthenticatorAssertionResponse;
+  const challenge = await crypto.subtle.digest(
+    "SHA-256",
+    Uint8Array.from([...addressBytes(object), ...addressBytes(device)]),
+  );
+  const passkey = (await navigator.credentials.get({
+    publicKey: { challenge, userVerification: "required" },
+  })) as PublicKeyCredential;
+  const { authenticatorData, clientDataJSON, signature } =
+    passkey.response as AuthenticatorAssertionResponse;
   await accounts.signIn(bytes(passkey.rawId), {
     authenticatorData: bytes(authenticatorData),
     clientData: bytes(clientDataJSON),

@@ -7,13 +7,19 @@ import { me, queue } from "./session.js";
 function App() {
   const [error, setError] = useState<Error>();
   const attempt = (call: Promise<unknown>) => call.then(() => setError(undefined), setError);
-  const submit = (form: FormData) => attempt(queue.submit(new TextEncoder().encode(String(form.get("payload"))), 0));
+  const submit = (form: FormData) =>
+    attempt(queue.submit(new TextEncoder().encode(String(form.get("payload"))), 0));
   return (
     <>
       <h1>Queue</h1>
       <Figures />
       <form action={submit}>
-        <input name="payload" aria-label="Payload" placeholder="The payload of a new job" autoComplete="off" />
+        <input
+          name="payload"
+          aria-label="Payload"
+          placeholder="The payload of a new job"
+          autoComplete="off"
+        />
         <button>Submit</button>
       </form>
       {error && <p role="alert">{error.message}</p>}
@@ -27,15 +33,34 @@ function App() {
 function Figures() {
   const { value: counts } = useAnswerState(queue.counts());
   const { value: lag } = useAnswerState(queue.lag());
-  const figures = { Open: counts?.open, Done: counts?.done, Dead: counts?.dead, Attempts: counts?.leases, Lag: `${lag ?? 0} s` };
+  const figures = {
+    Open: counts?.open,
+    Done: counts?.done,
+    Dead: counts?.dead,
+    Attempts: counts?.leases,
+    Lag: `${lag ?? 0} s`,
+  };
   return (
     <dl>
-      {Object.entries(figures).map(([name, value]) => <div key={name}><dt>{name}</dt><dd id={name}>{value?.toLocaleString() ?? "…"}</dd></div>)}
+      {Object.entries(figures).map(([name, value]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd id={name}>{value?.toLocaleString() ?? "…"}</dd>
+        </div>
+      ))}
     </dl>
   );
 }
 
-function Jobs({ title, query, attempt }: { title: string; query: typeof queue.jobs; attempt(call: Promise<unknown>): void }) {
+function Jobs({
+  title,
+  query,
+  attempt,
+}: {
+  title: string;
+  query: typeof queue.jobs;
+  attempt(call: Promise<unknown>): void;
+}) {
   const { items, more, hasMore, error } = usePages(query, { size: 10 });
   return (
     <section>
@@ -47,9 +72,15 @@ function Jobs({ title, query, attempt }: { title: string; query: typeof queue.jo
             <b>#{id}</b>
             <mark className={stage.tag}>{stage.tag}</mark>
             <code>{detail(stage)}</code>
-            <small>{bytes.toLocaleString()} bytes{attempts > 1 && `, ${attempts} attempts`}</small>
-            {stage.tag === "Dead" && <button onClick={() => attempt(queue.retry(id))}>Retry</button>}
-            {stage.tag === "Dead" && <button onClick={() => attempt(queue.discard(id))}>Discard</button>}
+            <small>
+              {bytes.toLocaleString()} bytes{attempts > 1 && `, ${attempts} attempts`}
+            </small>
+            {stage.tag === "Dead" && (
+              <button onClick={() => attempt(queue.retry(id))}>Retry</button>
+            )}
+            {stage.tag === "Dead" && (
+              <button onClick={() => attempt(queue.discard(id))}>Discard</button>
+            )}
           </li>
         ))}
       </ul>

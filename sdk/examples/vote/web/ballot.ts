@@ -8,12 +8,24 @@ const [ARITY, DEPTH] = [4, 4];
 const toNumber = (bytes: Uint8Array) => bytes.reduce((sum, byte) => (sum << 8n) | BigInt(byte), 0n);
 
 // Each tab is another member, which helps while you develop. 31 bytes are always below the modulus.
-const secret: string = (sessionStorage.member ??= String(toNumber(crypto.getRandomValues(new Uint8Array(31)))));
+const secret: string = (sessionStorage.member ??= String(
+  toNumber(crypto.getRandomValues(new Uint8Array(31))),
+));
 export const card = String(poseidon1([secret]));
 
 export async function prove(poll: Poll, cards: string[], isYes: boolean) {
-  const input = { root: toNumber(poll.root), scope: toNumber(poll.scope), isYes: Number(isYes), secret, groups: path(cards) };
-  const { proof, publicSignals } = await groth16.fullProve(input, "dist/vote_js/vote.wasm", "vote.zkey");
+  const input = {
+    root: toNumber(poll.root),
+    scope: toNumber(poll.scope),
+    isYes: Number(isYes),
+    secret,
+    groups: path(cards),
+  };
+  const { proof, publicSignals } = await groth16.fullProve(
+    input,
+    "dist/vote_js/vote.wasm",
+    "vote.zkey",
+  );
   return { nullifier: publicSignals[0], proof: JSON.stringify(proof) };
 }
 

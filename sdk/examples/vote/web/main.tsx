@@ -13,7 +13,10 @@ function App() {
       <section>
         <h2>Your card</h2>
         <code id="card">{card}</code>
-        <small>Give it to whoever opens a poll. Your ballot proves that you hold one of the poll's cards, but not which.</small>
+        <small>
+          Give it to whoever opens a poll. Your ballot proves that you hold one of the poll's cards,
+          but not which.
+        </small>
       </section>
       {polls.map((poll, number) => <PollView key={number} poll={poll} number={number} />).reverse()}
       <NewPoll />
@@ -42,7 +45,13 @@ function PollView({ poll, number }: { poll: Poll; number: number }) {
   };
   const choice = (label: string, isYes: boolean, count: number) => (
     <div className="choice">
-      {isMember ? <button disabled={isBusy} onClick={() => cast(isYes)}>{label}</button> : label}
+      {isMember ? (
+        <button disabled={isBusy} onClick={() => cast(isYes)}>
+          {label}
+        </button>
+      ) : (
+        label
+      )}
       <progress aria-label={label} value={count} max={cards.length} />
       <b>{count}</b>
     </div>
@@ -55,8 +64,14 @@ function PollView({ poll, number }: { poll: Poll; number: number }) {
       {choice("No", false, poll.no)}
       <p role="status">{isMember ? status : "You are not a member."}</p>
       <details>
-        <summary>{poll.yes + poll.no} of {cards.length} members have voted</summary>
-        {cards.map((member, index) => <p key={index}><code>{member}</code></p>)}
+        <summary>
+          {poll.yes + poll.no} of {cards.length} members have voted
+        </summary>
+        {cards.map((member, index) => (
+          <p key={index}>
+            <code>{member}</code>
+          </p>
+        ))}
       </details>
     </section>
   );
@@ -76,8 +91,14 @@ function NewPoll() {
   return (
     <form action={() => open().catch(setError)}>
       <h2>A new poll</h2>
-      <label>Question<input required value={question} onChange={({ target }) => setQuestion(target.value)} /></label>
-      <label>The members' cards, one in each line<textarea rows={4} value={cards} onChange={({ target }) => setCards(target.value)} /></label>
+      <label>
+        Question
+        <input required value={question} onChange={({ target }) => setQuestion(target.value)} />
+      </label>
+      <label>
+        The members' cards, one in each line
+        <textarea rows={4} value={cards} onChange={({ target }) => setCards(target.value)} />
+      </label>
       {error && <p role="alert">{error.message}</p>}
       <button>Open the poll</button>
     </form>
